@@ -4,7 +4,7 @@ package io.kvorum.store;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreLockedException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.RandomAccessFile;
 import java.nio.channels.Channel;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * class loader has a class and a set of its own; but the JVM itself refuses to lock any file twice,
  * whoever asks. So the directory is locked too, shared and only for that refusal: the JVM remembers
  * it until the owner lets go, whatever else is opened and closed on the directory.
+ *
+ * The file is not read or written through its channel. An interrupt of the thread would close the
+ * channel, and end the lock while its owner still uses the directory.
  */
 
 /** Keeps a directory for one opener, in this process and against others. */
@@ -32,12 +36,13 @@ public final class DirectoryLock implements AutoCloseable {
 
   private final Path key;
   private final @Nullable FileLock guard; // held here: the JVM forgets a lock nobody refers to
-  private final FileChannel channel;
+  private final RandomAccessFile file;
+  private final AtomicBoolean closed = new AtomicBoolean();
 
-  private DirectoryLock(Path key, @Nullable FileLock guard, FileChannel channel) {
+  private DirectoryLock(Path key, @Nullable FileLock guard, RandomAccessFile file) {
     this.key = key;
     this.guard = guard;
-    this.channel = channel;
+    this.file = file;
   }
 
   /**
@@ -46,7 +51,26 @@ public final class DirectoryLock implements AutoCloseable {
    * @throws StoreLockedException if the directory is locked already
    */
   public static DirectoryLock take(Path directory) throws IOException {
-    return take(directory, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE));
+    Path key = directory.toRealPath();
+    if (!LOCKED_HERE.add(key)) {
+      throw locked(directory);
+    }
+    FileLock guard = null;
+    RandomAccessFile file = null;
+    try {
+      guard = guard(key);
+      file = new RandomAccessFile(directory.resolve("LOCK").toFile(), "rw");
+      if (file.getChannel().tryLock() == null) {
+        throw locked(directory);
+      }
+      return new DirectoryLock(key, guard, file);
+    } catch (OverlappingFileLockException e) {
+      release(key, guard, file);
+      throw locked(directory);
+    } catch (IOException | RuntimeException | Error e) {
+      release(key, guard, file);
+      throw e;
+    }
   }
 
   /**
@@ -59,32 +83,7 @@ public final class DirectoryLock implements AutoCloseable {
       throw new InvalidArgumentException(
           directory + " has no LOCK file: it is neither a store nor a replica's data directory");
     }
-    return take(directory, Set.of(StandardOpenOption.WRITE));
-  }
-
-  private static DirectoryLock take(Path directory, Set<StandardOpenOption> options)
-      throws IOException {
-    Path key = directory.toRealPath();
-    if (!LOCKED_HERE.add(key)) {
-      throw locked(directory);
-    }
-    FileLock guard = null;
-    FileChannel channel = null;
-    try {
-      guard = guard(key);
-      channel = FileChannel.open(directory.resolve("LOCK"), options);
-      FileLock lock = channel.tryLock();
-      if (lock == null) {
-        throw locked(directory);
-      }
-      return new DirectoryLock(key, guard, channel);
-    } catch (OverlappingFileLockException e) {
-      release(key, guard, channel);
-      throw locked(directory);
-    } catch (IOException | RuntimeException | Error e) {
-      release(key, guard, channel);
-      throw e;
-    }
+    return take(directory);
   }
 
   /**
@@ -117,21 +116,21 @@ public final class DirectoryLock implements AutoCloseable {
 
   /** Whether {@link #mark} was ever called for this directory. */
   public boolean isMarked() throws IOException {
-    return channel.size() > 0;
+    return file.length() > 0;
   }
 
   /** Leaves a mark in the lock file, durable on return. */
   public void mark() throws IOException {
     if (!isMarked()) {
-      channel.write(ByteBuffer.wrap(new byte[] {'u', 's', 'e', 'd', '\n'}));
-      channel.force(true);
+      file.write(new byte[] {'u', 's', 'e', 'd', '\n'});
+      file.getFD().sync();
     }
   }
 
-  private static void release(Path key, @Nullable FileLock guard, @Nullable FileChannel channel)
+  private static void release(Path key, @Nullable FileLock guard, @Nullable RandomAccessFile file)
       throws IOException {
     try (Channel directory = guard == null ? null : guard.acquiredBy();
-        Channel file = channel) {
+        file) {
       // Closed in turn, the file first.
     } finally {
       LOCKED_HERE.remove(key);
@@ -141,8 +140,8 @@ public final class DirectoryLock implements AutoCloseable {
   /** Idempotent. */
   @Override
   public void close() throws IOException {
-    if (channel.isOpen()) {
-      release(key, guard, channel);
+    if (!closed.getAndSet(true)) {
+      release(key, guard, file);
     }
   }
 }

@@ -71,6 +71,34 @@ class DirectoryLockTest {
     }
   }
 
+  @Test
+  void anInterruptNeitherEndsTheLockNorKeepsItForEver() throws Exception {
+    try (DirectoryLock lock = DirectoryLock.take(dir)) {
+      boolean isStillInterrupted;
+      Thread.currentThread().interrupt();
+      try {
+        lock.mark();
+        assertThat(lock.isMarked()).isTrue();
+      } finally {
+        isStillInterrupted = Thread.interrupted();
+      }
+      assertThat(isStillInterrupted).isTrue();
+      assertThat(lockedForAnotherProcess()).isTrue();
+    }
+    DirectoryLock.take(dir).close();
+  }
+
+  @Test
+  void aSecondCloseLeavesTheLockOfTheNextOpenerAlone() throws Exception {
+    DirectoryLock first = DirectoryLock.take(dir);
+    first.close();
+    try (DirectoryLock next = DirectoryLock.take(dir)) {
+      first.close();
+      assertThatThrownBy(() -> DirectoryLock.take(dir)).isInstanceOf(StoreLockedException.class);
+      assertThat(lockedForAnotherProcess()).isTrue();
+    }
+  }
+
   private boolean lockedForAnotherProcess() throws Exception {
     Process child =
         new ProcessBuilder(
