@@ -43,6 +43,9 @@ class DatabaseOptionsTest {
     assertThat(options)
         .as("an open moves what the logs hold into table files")
         .contains("avoid_flush_during_recovery=false");
+    assertThat(options)
+        .as("a read loads a few KiB, also when the cache cannot hold all indexes and filters")
+        .contains("index_type=kTwoLevelIndexSearch", "partition_filters=true");
   }
 
   private static List<String> optionsOf(Path generation) throws IOException {
