@@ -8,6 +8,7 @@ import io.kvorum.fsm.wire.WireProto.RequestProto;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
@@ -29,6 +30,9 @@ public final class CommandPart {
 
   /* What a number takes at the least when it names its session. */
   private static final int SHORTEST_NUMBER = 2 + 1 + Long.BYTES + 2;
+
+  /* The usual step: the next sequence, and nothing more is acknowledged. */
+  private static final ByteString NEXT = step(0, 0);
 
   private final ByteString content; // a command, or the request that is numbered
   private final @Nullable Place number;
@@ -76,43 +80,50 @@ public final class CommandPart {
     if (parts.size() == 1) {
       return parts.get(0).command();
     }
-    List<ByteString> bytes = new ArrayList<>(parts.size());
-    int size = 0;
+    List<ByteString> pieces = new ArrayList<>(3 * parts.size());
     Place before = null;
     for (CommandPart part : parts) {
-      ByteString next = part.behind(before);
-      bytes.add(next);
-      size += next.size();
+      part.addBehind(before, pieces);
       before = part.number;
+    }
+    int size = 0;
+    for (ByteString piece : pieces) {
+      size += piece.size();
     }
     // One array: everybody on the way of an entry reads it, and small pieces cost more than bytes.
     byte[] all = new byte[size];
     int at = 0;
-    for (ByteString next : bytes) {
-      next.copyTo(all, at);
-      at += next.size();
+    for (ByteString piece : pieces) {
+      piece.copyTo(all, at);
+      at += piece.size();
     }
     return UnsafeByteOperations.unsafeWrap(all);
   }
 
   /* As short as it can be behind a request with that number. */
-  private ByteString behind(@Nullable Place before) {
+  private void addBehind(@Nullable Place before, List<ByteString> pieces) {
     if (before == null || number == null || !number.canFollow(before)) {
-      return command();
+      pieces.add(command());
+      return;
     }
-    NextProto next =
-        NextProto.newBuilder()
-            .setSkipped(number.sequence - before.sequence - 1)
-            .setAcknowledgedMore(number.acknowledgedBelow - before.acknowledgedBelow)
-            .build();
-    ByteString step = RequestProto.newBuilder().setNext(next).build().toByteString();
-    ByteString following = head(false, content.size() + step.size()).concat(content).concat(step);
-    if (step.size() <= SHORTEST_NUMBER) {
-      return following;
-    }
+    long skipped = number.sequence - before.sequence - 1;
+    long acknowledgedMore = number.acknowledgedBelow - before.acknowledgedBelow;
+    ByteString step =
+        skipped == 0 && acknowledgedMore == 0 ? NEXT : step(skipped, acknowledgedMore);
+    ByteString head = head(false, content.size() + step.size());
     // After a huge step back, the step takes more bytes than the session and the sequence.
-    ByteString alone = command();
-    return following.size() < alone.size() ? following : alone;
+    if (step.size() > SHORTEST_NUMBER
+        && head.size() + content.size() + step.size() >= command().size()) {
+      pieces.add(command());
+    } else {
+      Collections.addAll(pieces, head, content, step);
+    }
+  }
+
+  private static ByteString step(long skipped, long acknowledgedMore) {
+    NextProto next =
+        NextProto.newBuilder().setSkipped(skipped).setAcknowledgedMore(acknowledgedMore).build();
+    return RequestProto.newBuilder().setNext(next).build().toByteString();
   }
 
   private ByteString numbered(Place its) {

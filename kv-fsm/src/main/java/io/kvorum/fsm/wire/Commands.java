@@ -111,7 +111,7 @@ public final class Commands {
     if (command.getVersion() == 0) {
       throw new MalformedCommandException("a command without a version", null);
     }
-    if (!command.getUnknownFields().asMap().isEmpty()) {
+    if (!RequestDecoder.isKnown(command)) {
       throw new MalformedCommandException("a command with an unknown field", null);
     }
     if (command.getRequestsCount() == 0) {
@@ -148,9 +148,9 @@ public final class Commands {
     return parts;
   }
 
-  /* One flat copy of the bytes, which the parsed fields then point into. */
+  /* The parsed fields point into the bytes, if those lie in one array. */
   private static CommandProto parse(ByteString bytes) {
-    CodedInputStream in = CodedInputStream.newInstance(bytes.asReadOnlyByteBuffer());
+    CodedInputStream in = bytes.newCodedInput();
     in.enableAliasing(true);
     try {
       CommandProto command = CommandProto.parseFrom(in);

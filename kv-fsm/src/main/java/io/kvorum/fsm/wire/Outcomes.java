@@ -36,7 +36,7 @@ public final class Outcomes {
     NavigableMap<Long, Outcome.Duplicate> remembered = new TreeMap<>();
     try {
       OutcomesRecordProto record = OutcomesRecordProto.parseFrom(bytes);
-      checkKnown(record.getUnknownFields().asMap().isEmpty());
+      checkKnown(RequestDecoder.isKnown(record));
       checkOneForEach(record.getSequencesCount(), record);
       for (int i = 0; i < record.getSequencesCount(); i++) {
         remembered.put(record.getSequences(i), toDuplicate(record.getOutcomes(i)));
@@ -114,7 +114,7 @@ public final class Outcomes {
   }
 
   private static Outcome.Duplicate toDuplicate(DuplicateProto duplicate) {
-    checkKnown(duplicate.getUnknownFields().asMap().isEmpty());
+    checkKnown(RequestDecoder.isKnown(duplicate));
     checkKnown(!duplicate.getEarlier().hasDuplicate());
     if (duplicate.getTerm() < 0 || duplicate.getIndex() < 0) {
       throw new MalformedCommandException("an outcome with a negative log position", null);
@@ -135,7 +135,7 @@ public final class Outcomes {
   }
 
   static Outcome toOutcome(OutcomeProto outcome) {
-    checkKnown(outcome.getUnknownFields().asMap().isEmpty());
+    checkKnown(RequestDecoder.isKnown(outcome));
     return switch (outcome.getKindCase()) {
       case COMMITTED_TS -> new Outcome.Committed(outcome.getCommittedTs());
       case CONFLICT ->

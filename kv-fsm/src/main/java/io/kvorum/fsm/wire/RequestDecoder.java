@@ -283,8 +283,13 @@ final class RequestDecoder {
     return liveMillis == 0 || (liveMillis > 0 && expireAt == 0);
   }
 
+  /** Whether this version knows all its fields. */
+  static boolean isKnown(MessageOrBuilder message) {
+    return message.getUnknownFields().getSerializedSize() == 0; // asMap() would make a copy
+  }
+
   private static void checkKnown(MessageOrBuilder message, String what) {
-    checkKnown(message.getUnknownFields().asMap().isEmpty(), what);
+    checkKnown(isKnown(message), what);
   }
 
   private static void checkKnown(boolean known, String what) {
