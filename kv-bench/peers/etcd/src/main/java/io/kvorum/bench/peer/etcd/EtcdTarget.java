@@ -146,6 +146,11 @@ final class EtcdTarget implements Target {
   }
 
   @Override
+  public CompletableFuture<?> followerGet(byte[] key) {
+    return get(key);
+  }
+
+  @Override
   public CompletableFuture<? extends Collection<?>> scan(byte[] from, int limit) {
     GetOption range =
         GetOption.builder()

@@ -87,6 +87,11 @@ final class RheaKvTarget implements Target {
   }
 
   @Override
+  public CompletableFuture<?> followerGet(byte[] key) {
+    return get(key);
+  }
+
+  @Override
   public CompletableFuture<? extends Collection<?>> scan(byte[] from, int limit) {
     // It has no limit, so the key after the last one says where to end.
     return store.scan(from, KeySpace.after(from, limit));
