@@ -8,7 +8,6 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.fsm.interpret.Interpreter;
-import io.kvorum.fsm.interpret.LookedUpKeys;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
@@ -102,7 +101,6 @@ public class StateMachine {
     Command command = new Command(0, requests);
     LogPosition position = new LogPosition(1, store.appliedPosition().index() + 1);
     try (RaftBatch batch = store.openRaftBatch()) {
-      batch.prefetch(LookedUpKeys.of(List.of(command)));
       List<Outcome> outcomes = new Interpreter(batch).interpret(position, command);
       batch.commit(position);
       return outcomes;

@@ -96,7 +96,6 @@ public class Applies extends Side {
   public void group() {
     List<Mutation.Put> puts = puts();
     try (RaftBatch batch = store.openRaftBatch()) {
-      batch.prefetch(puts.stream().map(Mutation.Put::key).toList());
       for (Mutation.Put put : puts) {
         long ts = ++lastTs;
         batch.applyMutationsRaft(List.of(put), Entries.NO_READS, ts - 1, ts);

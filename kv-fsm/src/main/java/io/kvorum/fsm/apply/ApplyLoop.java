@@ -203,7 +203,6 @@ public final class ApplyLoop {
     LogPosition last = held;
     while (replies.size() < fresh.size()) {
       try (EntryBatch batch = new EntryBatch(store)) {
-        batch.prefetch(commands.subList(replies.size(), commands.size()));
         do {
           LogPosition next = fresh.get(replies.size()).position();
           checkNext(last, next);

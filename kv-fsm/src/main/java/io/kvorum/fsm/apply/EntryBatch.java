@@ -6,7 +6,6 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Interpreter;
-import io.kvorum.fsm.interpret.LookedUpKeys;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import java.util.List;
@@ -28,11 +27,6 @@ final class EntryBatch implements AutoCloseable {
   EntryBatch(CheckpointableStore store) {
     this.batch = store.openRaftBatch();
     this.interpreter = new Interpreter(batch);
-  }
-
-  /** Reads at once what these commands are about to look up. */
-  void prefetch(List<@Nullable Command> commands) {
-    batch.prefetch(LookedUpKeys.of(commands));
   }
 
   /** Carries out an entry; null stands for one of Raft itself. */

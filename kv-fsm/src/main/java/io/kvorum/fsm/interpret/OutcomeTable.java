@@ -56,6 +56,13 @@ final class OutcomeTable {
     return load(Run.of(session, sequence)).get(sequence);
   }
 
+  /** The highest sequence of a session rises. A run that it enters has no record to look for. */
+  void rises(long session, long from, long to) {
+    if (to / RUN > from / RUN) {
+      known.put(Run.of(session, to), new TreeMap<>());
+    }
+  }
+
   /** Remembers an outcome; the batch holds it after {@link #write}. */
   void put(long session, long sequence, Outcome.Duplicate outcome) {
     Run run = Run.of(session, sequence);

@@ -38,6 +38,9 @@ import org.rocksdb.WriteBatch;
  */
 final class Engine implements AutoCloseable {
 
+  /** Enough for the state records that one entry after the other reads: totals and sessions. */
+  private static final int RECENT_RECORDS_BYTES = 64 * 1024;
+
   // Immutable after construction.
   private final Database db;
   private final FailStop failStop;
@@ -45,6 +48,7 @@ final class Engine implements AutoCloseable {
   private final PrefixDeletes prefixDeletes;
   private final Collector collector;
   private final NewestCache newest;
+  private final NewestCache recentRecords = new NewestCache(RECENT_RECORDS_BYTES);
   private final DeadRanges dead = new DeadRanges();
 
   /** Only in nowal mode. */
@@ -212,7 +216,8 @@ final class Engine implements AutoCloseable {
   byte @Nullable [] liveAt(byte[] key, long ts) {
     checkReadable(ts);
     long epoch = prefixDeletes.epoch();
-    byte[] version = versionAt(null, key, ts);
+    byte[] cached = cachedAt(key, ts);
+    byte[] version = cached != null ? cached : versionAt(null, key, ts);
     if (prefixDeletes.mayHaveRunSince(epoch)) {
       try (View view = view()) {
         version = versionAt(view, key, ts);
@@ -223,6 +228,15 @@ final class Engine implements AutoCloseable {
     }
     checkReadable(ts); // a collector may have passed while we read
     return version != null && VersionBytes.isLiveAt(version, ts) ? version : null;
+  }
+
+  /**
+   * The version that decides a read, if the cache has it. A write reaches the database, then the
+   * cache, then the timestamps: so the cache is complete up to the last commit, and no further.
+   */
+  private byte @Nullable [] cachedAt(byte[] key, long ts) {
+    byte[] version = ts <= timestamps.lastCommitTs() ? newest.peek(new HashedKey(key)) : null;
+    return version != null && VersionBytes.commitTs(version) <= ts ? version : null;
   }
 
   /** The version that decides a read, at a view or now. */
@@ -253,7 +267,7 @@ final class Engine implements AutoCloseable {
 
   /** The first {@code limit} state records of a range, from one moment. */
   List<KeyValue> records(KeyRange range, int limit) {
-    return new PendingRecords(db).scan(range, limit);
+    return new PendingRecords(db, recentRecords).scan(range, limit);
   }
 
   /** When garbage is due next, above a timestamp. */
@@ -282,7 +296,8 @@ final class Engine implements AutoCloseable {
 
   PendingBatch begin() {
     newest.allocate();
-    return new PendingBatch(db, newest, dead, timestamps);
+    recentRecords.allocate();
+    return new PendingBatch(db, newest, new PendingRecords(db, recentRecords), dead, timestamps);
   }
 
   /** Writes the batch, fsynced on return. */

@@ -7,7 +7,6 @@ import io.kvorum.api.RaftBatch.Conflict;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.store.ConflictCounters;
 import io.kvorum.store.codec.VersionBytes;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -47,23 +46,27 @@ final class Mutations {
       long startTs,
       long until,
       ConflictCounters conflicts) {
-    List<byte[]> keys = new ArrayList<>(mutations.size() + readKeys.size());
     for (Mutation mutation : mutations) {
-      keys.add(mutation.key());
+      if (hasChanged(batch, mutation.key(), startTs, startTs)) { // what is written over may expire
+        return counted(ConflictKind.WRITE, mutation.key(), conflicts);
+      }
     }
-    keys.addAll(readKeys);
-    batch.prefetch(keys, Long.MAX_VALUE);
-    for (int i = 0; i < keys.size(); i++) {
-      boolean isRead = i >= mutations.size(); // what is written over may expire
-      byte[] newest = batch.newest(keys.get(i));
-      if (newest != null
-          && VersionBytes.isChangeWithin(newest, startTs, isRead ? until : startTs)) {
-        ConflictKind kind = isRead ? ConflictKind.READ : ConflictKind.WRITE;
-        conflicts.add(kind, keys.get(i));
-        return new Conflict(kind, keys.get(i));
+    for (byte[] key : readKeys) {
+      if (hasChanged(batch, key, startTs, until)) {
+        return counted(ConflictKind.READ, key, conflicts);
       }
     }
     return null;
+  }
+
+  private static boolean hasChanged(PendingBatch batch, byte[] key, long startTs, long until) {
+    byte[] newest = batch.newest(key);
+    return newest != null && VersionBytes.isChangeWithin(newest, startTs, until);
+  }
+
+  private static Conflict counted(ConflictKind kind, byte[] key, ConflictCounters conflicts) {
+    conflicts.add(kind, key);
+    return new Conflict(kind, key);
   }
 
   private static byte[] version(Mutation mutation, long commitTs) {

@@ -2,6 +2,7 @@
 package io.kvorum.store.rocks;
 
 import java.util.Arrays;
+import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -18,15 +19,18 @@ import org.jspecify.annotations.Nullable;
  * the slots that the hash of its key allows. Other bits of the hash stand beside it: what takes time
  * here is memory that no cache of the processor holds, and so an entry of another key is hardly ever
  * looked at.
+ *
+ * Readers take no lock, so none can hold the writer up. They read beside it, and throw away what they
+ * have read if it has changed anything meanwhile.
  */
 
 /**
- * Newest versions of the keys that were touched last, within a fixed memory: who writes a key again
- * needs no look-up in the database to know what the write replaces. Used by the thread that holds
- * the write mutex.
+ * What the database holds under the keys that were touched last, within a fixed memory: the newest
+ * versions of user keys, or state records. Used by the thread that holds the write mutex; any
+ * thread may {@link #peek}.
  *
- * <p>Invariant: what it holds for a key is what the database holds; so whoever changes or removes
- * the newest version of a key there tells it here, before anything is read again.
+ * <p>Invariant: between two writes, what it holds for a key is what the database holds. So a write
+ * that changes or removes a key there tells it here, before it returns.
  */
 final class NewestCache {
 
@@ -47,9 +51,10 @@ final class NewestCache {
 
   private final int capacity;
   private final int groups; // a power of two
+  private final StampedLock changes = new StampedLock();
 
   // Empty until allocated.
-  private byte[] ring = {};
+  private volatile byte[] ring = {}; // set after the table
   private long[] table = {}; // bits of the hash and a position plus one, or 0
 
   private long end;
@@ -91,17 +96,36 @@ final class NewestCache {
     return Arrays.copyOfRange(ring, start, start + shortAt(at + Short.BYTES));
   }
 
+  /** As {@link #get}, for any thread; also null when the writer is just changing something. */
+  byte @Nullable [] peek(HashedKey key) {
+    long stamp = changes.tryOptimisticRead();
+    try {
+      byte[] version = get(key);
+      return changes.validate(stamp) ? version : null;
+    } catch (IndexOutOfBoundsException e) {
+      if (changes.validate(stamp)) {
+        throw e;
+      }
+      return null; // a position or a length was written over
+    }
+  }
+
   /** Now the database holds this as the newest version of the key; null: none. */
   void put(HashedKey key, byte @Nullable [] version) {
     if (version == null || OVERHEAD + key.bytes().length + version.length > LONGEST_ENTRY) {
       forget(key);
     } else if (ring.length > 0) {
       int slot = find(key);
-      if (slot >= 0 && version.length <= room(offset(position(slot)))) {
-        set(offset(position(slot)), key.bytes().length, version);
-      } else {
-        long position = append(key.bytes(), version);
-        table[slot >= 0 ? slot : oldest(key)] = mark(key) | (position + 1);
+      long stamp = changes.writeLock();
+      try {
+        if (slot >= 0 && version.length <= room(offset(position(slot)))) {
+          set(offset(position(slot)), key.bytes().length, version);
+        } else {
+          long position = append(key.bytes(), version);
+          table[slot >= 0 ? slot : oldest(key)] = mark(key) | (position + 1);
+        }
+      } finally {
+        changes.unlockWrite(stamp);
       }
     }
   }
@@ -110,7 +134,21 @@ final class NewestCache {
   void forget(HashedKey key) {
     int slot = find(key);
     if (slot >= 0) {
-      table[slot] = 0;
+      clear(slot, slot + 1);
+    }
+  }
+
+  /** Nothing is known any more. */
+  void forgetAll() {
+    clear(0, table.length);
+  }
+
+  private void clear(int fromSlot, int toSlot) {
+    long stamp = changes.writeLock();
+    try {
+      Arrays.fill(table, fromSlot, toSlot, 0);
+    } finally {
+      changes.unlockWrite(stamp);
     }
   }
 

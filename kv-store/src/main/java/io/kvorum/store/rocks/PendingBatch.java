@@ -40,19 +40,29 @@ final class PendingBatch {
   private final NavigableMap<Long, List<byte[]>> garbage = new TreeMap<>();
   private final List<PrefixDelete> prefixDeletes = new ArrayList<>();
   private final PendingRecords records;
+  private final long storedCommitTs;
   private long lastCommitTs;
   private long minRetainedTs;
   private long approximateBytes;
   private boolean keepsOutFirstRelease;
 
+  /** Whether it has a version at or below the store's last commit. */
+  private boolean changesThePast;
+
   /** No version that replaces one is above it. */
   private long undoDueTs;
 
-  PendingBatch(Database db, NewestCache cache, DeadRanges dead, Timestamps timestamps) {
+  PendingBatch(
+      Database db,
+      NewestCache cache,
+      PendingRecords records,
+      DeadRanges dead,
+      Timestamps timestamps) {
     this.db = db;
     this.cache = cache;
     this.dead = dead;
-    this.records = new PendingRecords(db);
+    this.records = records;
+    this.storedCommitTs = timestamps.lastCommitTs();
     this.lastCommitTs = timestamps.lastCommitTs();
     this.minRetainedTs = timestamps.minRetainedTs();
   }
@@ -102,33 +112,18 @@ final class PendingBatch {
     return load(key).at(ts);
   }
 
-  /** Reads the newest versions of many keys ahead of their use, up to about that much memory. */
-  void prefetch(List<byte[]> keys, long maxBytes) {
-    new Prefetch(db, this).read(keys, maxBytes);
-  }
-
-  /** Whether the newest version of the key is known without a look into the database. */
-  boolean knows(HashedKey key) {
-    return known(key) != null;
-  }
-
   private PendingVersions load(byte[] key) {
     HashedKey hashed = new HashedKey(key);
-    PendingVersions versions = known(hashed);
-    return versions != null ? versions : admit(hashed, db.get(StoreKeys.newest(key)));
-  }
-
-  private @Nullable PendingVersions known(HashedKey key) {
-    PendingVersions versions = touched.get(key);
-    if (versions == null) {
-      byte[] newest = cache.get(key);
-      versions = newest == null ? null : admit(key, newest);
+    PendingVersions versions = touched.get(hashed);
+    if (versions != null) {
+      return versions;
     }
-    return versions;
+    byte[] cached = cache.get(hashed);
+    return admit(hashed, cached != null ? cached : db.get(StoreKeys.newest(key)));
   }
 
   /** Takes in what the database holds as the newest version of a key that is not known yet. */
-  PendingVersions admit(HashedKey callersKey, byte @Nullable [] newest) {
+  private PendingVersions admit(HashedKey callersKey, byte @Nullable [] newest) {
     HashedKey key = callersKey.copy();
     PendingVersions versions = new PendingVersions(db, key.bytes(), newest);
     touched.put(key, versions);
@@ -180,6 +175,7 @@ final class PendingBatch {
   private void write(PendingVersions versions, byte[] version) {
     long ts = VersionBytes.commitTs(version);
     commitsAt(ts);
+    changesThePast |= ts <= storedCommitTs;
     approximateBytes += version.length;
     if (versions.isLate(ts)) {
       collectAt(ts, versions.key()); // it may have an older one
@@ -293,6 +289,10 @@ final class PendingBatch {
 
   /** Adds all records of the batch, but no position and timestamps, to those of a write. */
   void writeTo(BatchRecords batch) {
+    if (changesThePast) {
+      // Readers would find some of its keys as they were in the cache, others new in the database.
+      touched.keySet().forEach(cache::forget);
+    }
     records.writeTo(batch);
     if (keepsOutFirstRelease) {
       batch.put(StoreKeys.format(), new byte[] {StoreRecords.FORMAT_VERSION_WITH_LEVELS});
@@ -319,6 +319,7 @@ final class PendingBatch {
 
   /** To be called once the database holds what {@link #writeTo} has added. */
   void wasWritten() {
+    records.wasWritten();
     touched.forEach((key, versions) -> cache.put(key, versions.newest()));
   }
 }

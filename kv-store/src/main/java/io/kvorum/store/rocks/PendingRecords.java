@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class PendingRecords {
 
   private final Database db;
+  private final NewestCache cache;
 
   /** By the record's own key; empty: deleted. */
   private final NavigableMap<byte[], Optional<byte[]>> written =
@@ -36,7 +37,8 @@ final class PendingRecords {
 
   private long approximateBytes;
 
-  PendingRecords(Database db) {
+  PendingRecords(Database db, NewestCache cache) {
+    this.cache = cache;
     this.db = db;
   }
 
@@ -47,9 +49,19 @@ final class PendingRecords {
   byte @Nullable [] get(byte[] key) {
     Optional<byte[]> pending = written.get(key);
     if (pending == null) {
-      return isDeleted(key) ? null : db.get(StoreKeys.state(key));
+      return isDeleted(key) ? null : stored(key);
     }
     return pending.map(byte[]::clone).orElse(null);
+  }
+
+  private byte @Nullable [] stored(byte[] key) {
+    HashedKey hashed = new HashedKey(key);
+    byte[] value = cache.get(hashed);
+    if (value == null) {
+      value = db.get(StoreKeys.state(key));
+      cache.put(hashed, value);
+    }
+    return value;
   }
 
   void put(byte[] key, byte[] value) {
@@ -155,5 +167,13 @@ final class PendingRecords {
         batch.delete(key);
       }
     }
+  }
+
+  /** To be called once the database holds what {@link #writeTo} has added. */
+  void wasWritten() {
+    if (!deleted.isEmpty()) {
+      cache.forgetAll();
+    }
+    written.forEach((key, value) -> cache.put(new HashedKey(key), value.orElse(null)));
   }
 }

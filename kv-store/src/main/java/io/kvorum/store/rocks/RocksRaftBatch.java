@@ -90,7 +90,15 @@ final class RocksRaftBatch implements RaftBatch {
 
   @Override
   public void prefetch(List<byte[]> keys) {
-    run(() -> pending.prefetch(keys, PREFETCH_BYTES));
+    run(
+        () -> {
+          long full = pending.approximateBytes() + PREFETCH_BYTES;
+          for (byte[] key : keys) {
+            if (pending.approximateBytes() < full) {
+              pending.newest(key);
+            }
+          }
+        });
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -57,6 +58,38 @@ final class NewestCacheTest {
       }
     }
     assertThat(held).isPositive();
+  }
+
+  /** A version here tells its key, and how long it is, in each of its bytes. */
+  @Test
+  void aReaderBesideTheWriterGetsAWholeVersionOfItsKeyOrNone() {
+    int keys = 8;
+    NewestCache cache = cache(SMALL);
+    CompletableFuture<Void> writer =
+        CompletableFuture.runAsync(
+            () -> {
+              Random random = new Random(1);
+              for (int i = 0; i < 1_000_000; i++) {
+                int content = 1 + random.nextInt(Byte.MAX_VALUE);
+                cache.put(key(content % keys), filled(content));
+              }
+            });
+    for (int key = 0; !writer.isDone(); key = (key + 1) % keys) {
+      byte[] found = cache.peek(key(key));
+      if (found != null) {
+        assertThat(found[0] % keys).isEqualTo(key);
+        assertThat(found).isEqualTo(filled(found[0]));
+      }
+    }
+    writer.join();
+    cache.put(key(1), filled(1));
+    assertThat(cache.peek(key(1))).isEqualTo(filled(1));
+  }
+
+  private static byte[] filled(int content) {
+    byte[] version = new byte[10 * content];
+    Arrays.fill(version, (byte) content);
+    return version;
   }
 
   @Test

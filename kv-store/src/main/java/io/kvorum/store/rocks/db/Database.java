@@ -130,23 +130,6 @@ public final class Database implements RecordReader, AutoCloseable {
     }
   }
 
-  /** The values in the order of the keys; null for an absent one. */
-  public List<byte @Nullable []> multiGet(List<byte[]> keys) {
-    List<byte[]> together;
-    try {
-      together = db.multiGetAsList(reads, keys);
-    } catch (RocksDBException e) {
-      throw failStop.fail("reading", e);
-    }
-    List<byte @Nullable []> values = new ArrayList<>(keys.size());
-    for (int i = 0; i < keys.size(); i++) {
-      byte[] value = together.get(i);
-      // RocksJava has null too for a key whose block cannot be read. Asked for alone, it says so.
-      values.add(value == null ? get(keys.get(i)) : value);
-    }
-    return values;
-  }
-
   @Override
   public RecordIterator records(byte[] from, byte[] to) {
     return records(null, from, to);

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.store.rocks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.RaftBatch;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.IntToLongFunction;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A read that {@link NewestCache} answers finds what the database would say. */
+@Timeout(120)
+class CachedReadsTest {
+
+  private static final int KEYS = 500;
+  private static final int WRITES = 300;
+
+  @TempDir Path dir;
+  private RocksMvccStore store;
+
+  @BeforeEach
+  void open() {
+    store = RocksMvccStore.open(dir, StoreOptions.defaults().withFsmSyncMode(SyncMode.NOSYNC));
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void aReadAtTheLastCommitSeesNoHalfOfAWrite() {
+    readBesideWrites(write -> write, store::lastCommitTs);
+  }
+
+  @Test
+  void aReadAboveTheLastCommitSeesNoHalfOfAWrite() {
+    readBesideWrites(write -> write, () -> MvccStore.LATEST);
+  }
+
+  @Test
+  void aWriteThatReplacesVersionsAtTheirTimestampIsNotSeenInHalves() {
+    readBesideWrites(write -> 1, () -> 1);
+  }
+
+  /* Each write gives all keys its number. So no read may find a lower one than the read before. */
+  private void readBesideWrites(IntToLongFunction commitTs, LongSupplier readTs) {
+    write(1, commitTs);
+    CompletableFuture<Void> writer =
+        CompletableFuture.runAsync(
+            () -> IntStream.rangeClosed(2, WRITES).forEach(number -> write(number, commitTs)));
+    Random random = new Random(1);
+    int seen = 1;
+    while (!writer.isDone()) {
+      byte[] value = store.getAt(bytes(random.nextInt(KEYS)), readTs.getAsLong());
+      int number = ByteBuffer.wrap(Objects.requireNonNull(value)).getInt();
+      assertThat(number).isGreaterThanOrEqualTo(seen);
+      seen = number;
+    }
+    writer.join();
+    assertThat(store.getAt(bytes(0), readTs.getAsLong())).isEqualTo(bytes(WRITES));
+  }
+
+  private void write(int number, IntToLongFunction commitTs) {
+    List<Mutation> all =
+        IntStream.range(0, KEYS).mapToObj(key -> Mutation.put(bytes(key), bytes(number))).toList();
+    long ts = commitTs.applyAsLong(number);
+    store.applyMutationsRaft(new LogPosition(1, number), all, List.of(), ts, ts);
+  }
+
+  @Test
+  void aBatchFindsStateRecordsAsTheLastCommittedOneLeftThem() {
+    commit(batch -> batch.putRecord(bytes(1), bytes(10)));
+    try (RaftBatch discarded = store.openRaftBatch()) {
+      discarded.putRecord(bytes(1), bytes(11));
+    }
+    assertThat(record(1)).isEqualTo(bytes(10));
+
+    commit(
+        batch -> {
+          batch.deleteRecords(KeyRange.all());
+          batch.putRecord(bytes(2), bytes(20));
+        });
+    assertThat(record(1)).isNull();
+    assertThat(record(2)).isEqualTo(bytes(20));
+
+    byte[] tooLongToBeHeld = new byte[NewestCache.LONGEST_ENTRY];
+    commit(batch -> batch.putRecord(bytes(2), tooLongToBeHeld));
+    assertThat(record(2)).isEqualTo(tooLongToBeHeld);
+
+    commit(batch -> batch.putRecord(bytes(2), bytes(21)));
+    commit(batch -> batch.deleteRecord(bytes(2)));
+    assertThat(record(2)).isNull();
+  }
+
+  private void commit(Consumer<RaftBatch> writes) {
+    try (RaftBatch batch = store.openRaftBatch()) {
+      writes.accept(batch);
+      batch.commit(new LogPosition(1, store.appliedPosition().index() + 1));
+    }
+  }
+
+  private byte @Nullable [] record(int key) {
+    try (RaftBatch batch = store.openRaftBatch()) {
+      return batch.getRecord(bytes(key));
+    }
+  }
+
+  private static byte[] bytes(int number) {
+    return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+  }
+}
