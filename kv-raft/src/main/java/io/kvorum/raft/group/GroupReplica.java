@@ -128,7 +128,16 @@ public final class GroupReplica {
             settings.maxCommandBytes(),
             settings.sessionTimeToLive(),
             state.observation().times()::applied);
-    this.reads = new ReadIndexes(server, links, timer);
+    Greetings greetings =
+        new Greetings(
+            host.directory().identity(),
+            host.directory().acquaintances(),
+            seat.admission(),
+            server::term,
+            seat.members()::addresses,
+            seat.port()::follow,
+            state.clock());
+    this.reads = new ReadIndexes(server, links, timer, greetings::knownTerm);
     this.readPoints = new ReadPoints(reads, state.applied(), timer, serving::refusal);
     this.watches =
         new Watches(host.id(), state.store(), state.applied(), timer, state.clock()::millis);
@@ -165,15 +174,6 @@ public final class GroupReplica {
             state.clock(),
             settings.retention(),
             state.events()::broken);
-    Greetings greetings =
-        new Greetings(
-            host.directory().identity(),
-            host.directory().acquaintances(),
-            seat.admission(),
-            server::term,
-            membership::addresses,
-            seat.port()::follow,
-            state.clock());
     Identities identities = new Identities(server.group(), membership::addresses, links::ask);
     seat.port().connect(server.group(), greetings, identities);
     this.admission = seat.admission();

@@ -127,7 +127,7 @@ final class PeerService {
       } else if (request instanceof PeerRequest.ReadIndex read) {
         answer =
             reads
-                .find(deadline(read.timeoutMillis()), false, read.byLease())
+                .findFor(read, deadline(read.timeoutMillis()))
                 .thenApply(
                     index -> {
                       server.tellCommitIndex(read.asker());

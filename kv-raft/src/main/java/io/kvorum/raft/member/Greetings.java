@@ -7,6 +7,7 @@ import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.peer.Refusal;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -117,6 +118,11 @@ public final class Greetings {
         ? new PeerAnswer.Term(term(), promiseMillis)
         : new PeerAnswer.Refused(
             Refusal.NOT_LEADER, "this replica does not know yet what it has promised");
+  }
+
+  /** The term that it would answer; empty if it would refuse. */
+  public OptionalLong knownTerm() {
+    return admission.hears() ? OptionalLong.of(term()) : OptionalLong.empty();
   }
 
   private long term() {

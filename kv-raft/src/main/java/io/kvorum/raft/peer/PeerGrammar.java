@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -35,6 +36,8 @@ public final class PeerGrammar {
   private static final byte PAUSE = 13;
   private static final byte RESUME = 14;
   private static final byte HEARTBEATS = 15;
+  private static final byte READ_INDEX_IN_TERM = 16;
+  private static final byte LEASE_READ_INDEX_IN_TERM = 17;
   private static final byte STORE_PART = 20;
   private static final byte FETCH_PART = 21;
   private static final byte HOLDS_PARTS = 22;
@@ -67,8 +70,7 @@ public final class PeerGrammar {
     if (request instanceof PeerRequest.Submit submit) {
       return headAndLong(SUBMIT, submit.timeoutMillis()).concat(submit.command());
     } else if (request instanceof PeerRequest.ReadIndex read) {
-      return headAndLong(read.byLease() ? LEASE_READ_INDEX : READ_INDEX, read.timeoutMillis())
-          .concat(ByteString.copyFromUtf8(read.asker()));
+      return headOf(read).concat(ByteString.copyFromUtf8(read.asker()));
     } else if (request instanceof PeerRequest.Transfer transfer) {
       return headAndLong(TRANSFER, transfer.timeoutMillis())
           .concat(ByteString.copyFromUtf8(transfer.to()));
@@ -114,6 +116,15 @@ public final class PeerGrammar {
     }
     PeerRequest.TermProbe probe = (PeerRequest.TermProbe) request;
     return wrap(head(TERM_PROBE, 0)).concat(ByteString.copyFromUtf8(probe.asker()));
+  }
+
+  private static ByteString headOf(PeerRequest.ReadIndex read) {
+    if (read.term().isEmpty()) {
+      return headAndLong(read.byLease() ? LEASE_READ_INDEX : READ_INDEX, read.timeoutMillis());
+    }
+    ByteBuffer body =
+        head(read.byLease() ? LEASE_READ_INDEX_IN_TERM : READ_INDEX_IN_TERM, 2 * Long.BYTES);
+    return wrap(body.putLong(read.timeoutMillis()).putLong(read.term().getAsLong()).rewind());
   }
 
   /** The bytes of a request to a group that is not the first one of its node. */
@@ -220,6 +231,15 @@ public final class PeerGrammar {
             bytes.substring(HEAD_BYTES + Long.BYTES).toString(StandardCharsets.UTF_8),
             timeoutMillis,
             kind == LEASE_READ_INDEX);
+      }
+      case READ_INDEX_IN_TERM, LEASE_READ_INDEX_IN_TERM -> {
+        int askerAt = Math.min(bytes.size(), HEAD_BYTES + 2 * Long.BYTES);
+        ByteBuffer body = longsOf(bytes.substring(0, askerAt), 2);
+        yield new PeerRequest.ReadIndex(
+            textFrom(bytes, askerAt),
+            body.getLong(),
+            kind == LEASE_READ_INDEX_IN_TERM,
+            OptionalLong.of(body.getLong()));
       }
       case TRANSFER -> {
         long timeoutMillis = longOf(bytes, HEAD_BYTES + Long.BYTES);

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.peer;
 
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.thirdparty.io.grpc.Drainable;
+import org.apache.ratis.thirdparty.io.grpc.KnownLength;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
@@ -50,7 +54,7 @@ final class PeerProtocol {
     @Override
     public InputStream stream(Envelope envelope) {
       ByteBuffer number = ByteBuffer.allocate(Long.BYTES).putLong(0, envelope.number());
-      return UnsafeByteOperations.unsafeWrap(number).concat(envelope.message()).newInput();
+      return new Outgoing(UnsafeByteOperations.unsafeWrap(number).concat(envelope.message()));
     }
 
     @Override
@@ -75,8 +79,27 @@ final class PeerProtocol {
       byte[] known = new byte[stream.available()];
       int count = stream.readNBytes(known, 0, known.length);
       ByteString all = UnsafeByteOperations.unsafeWrap(known, 0, count);
-      byte[] more = stream.readAllBytes();
-      return more.length == 0 ? all : all.concat(UnsafeByteOperations.unsafeWrap(more));
+      return stream instanceof KnownLength ? all : all.concat(ByteString.readFrom(stream));
+    }
+  }
+
+  /* gRPC copies any other stream through a new buffer of 8 KiB, however short it is. */
+  private static final class Outgoing extends FilterInputStream implements KnownLength, Drainable {
+
+    private static final int LONGEST_COPY = 8 * 1024;
+
+    Outgoing(ByteString bytes) {
+      super(bytes.newInput());
+    }
+
+    @Override
+    public int drainTo(OutputStream target) throws IOException {
+      int length = available();
+      byte[] buffer = new byte[Math.min(length, LONGEST_COPY)];
+      while (available() > 0) {
+        target.write(buffer, 0, read(buffer));
+      }
+      return length;
     }
   }
 }

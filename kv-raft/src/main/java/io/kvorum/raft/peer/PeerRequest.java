@@ -3,6 +3,7 @@ package io.kvorum.raft.peer;
 
 import io.kvorum.fsm.wire.Part;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.SortedSet;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
@@ -31,8 +32,17 @@ public sealed interface PeerRequest {
    * @param asker who asks, so that it is told at once what is committed
    * @param timeoutMillis how long the asker will wait
    * @param byLease whether the leader's lease is enough of a confirmation
+   * @param term what the asker would answer to a {@link TermProbe}, which it may spare; version 0.1
+   *     refuses a question with it as {@link Refusal#INVALID}
    */
-  record ReadIndex(String asker, long timeoutMillis, boolean byLease) implements PeerRequest {}
+  record ReadIndex(String asker, long timeoutMillis, boolean byLease, OptionalLong term)
+      implements PeerRequest {
+
+    /** Without a term. */
+    public ReadIndex(String asker, long timeoutMillis, boolean byLease) {
+      this(asker, timeoutMillis, byLease, OptionalLong.empty());
+    }
+  }
 
   /**
    * You lead: hand leadership over to this replica. Answered with {@link PeerAnswer.Done} or {@link

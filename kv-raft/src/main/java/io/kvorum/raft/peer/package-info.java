@@ -41,6 +41,8 @@
  *   kind 13  pause       (empty)
  *   kind 14  resume      number(8) after(8)
  *   kind 15  heartbeats  { length(4) request of Ratis to append nothing }
+ *   kind 16  read index  timeoutMillis(8) asker's term(8) asker's id(UTF-8, to the end)
+ *   kind 17  read index by lease, with the same body
  *   kind 20  store part  SHA-256(32) length(4) bytes of a part of a large value
  *   kind 21  part?       SHA-256(32) length(4)
  *   kind 22  all parts?  index(8) of the log entry that was applied, upload(8) or 0 for all

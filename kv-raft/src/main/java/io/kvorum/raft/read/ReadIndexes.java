@@ -7,12 +7,16 @@ import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerLinks;
 import io.kvorum.raft.peer.PeerRequest;
+import io.kvorum.raft.peer.Refusal;
 import io.kvorum.raft.server.Absence;
 import io.kvorum.raft.server.GroupServer;
+import io.kvorum.raft.server.Voters;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +29,7 @@ public final class ReadIndexes {
   private final GroupServer server;
   private final PeerLinks peers;
   private final Timer timer;
+  private final Supplier<OptionalLong> ownTerm;
   private final long roundNanos;
   private final LeadershipRounds rounds;
   private final LeaderLease lease;
@@ -34,7 +39,12 @@ public final class ReadIndexes {
 
   private volatile @Nullable Supplier<KvException> stopped;
 
-  public ReadIndexes(GroupServer server, PeerLinks peers, Timer timer) {
+  /**
+   * @param ownTerm what this replica would answer to a term probe; empty if it would refuse
+   */
+  public ReadIndexes(
+      GroupServer server, PeerLinks peers, Timer timer, Supplier<OptionalLong> ownTerm) {
+    this.ownTerm = ownTerm;
     this.server = server;
     this.peers = peers;
     this.timer = timer;
@@ -69,6 +79,26 @@ public final class ReadIndexes {
       search.fail(reason.get());
     }
     return search.result();
+  }
+
+  /** As {@link #find} for another replica, if this one leads. */
+  public CompletableFuture<Long> findFor(PeerRequest.ReadIndex question, Deadline deadline) {
+    long term = server.term();
+    if (stopped == null && server.isReadyLeader()) {
+      long index = server.commitIndex();
+      if (confirms(question, server.self(), term, server.voters()) && server.term() == term) {
+        return CompletableFuture.completedFuture(index);
+      }
+    }
+    return find(deadline, false, question.byLease());
+  }
+
+  /** Whether the asker and the leader are a majority that is in no later term. */
+  static boolean confirms(PeerRequest.ReadIndex question, String leader, long term, Voters voters) {
+    return question.term().isPresent()
+        && question.term().getAsLong() <= term
+        && !question.asker().equals(leader)
+        && voters.isMajority(Set.of(leader, question.asker()));
   }
 
   /** To be called before leadership is handed over: no lease holds for a while. */
@@ -129,8 +159,16 @@ public final class ReadIndexes {
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(2 * roundNanos);
     // The leader gets a little less time, so that its own verdict still arrives here in time.
-    return peers
-        .ask(leader, new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease))
+    Function<OptionalLong, CompletableFuture<PeerAnswer>> ask =
+        term ->
+            peers.ask(
+                leader, new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, term));
+    return ask.apply(ownTerm.get())
+        .thenCompose(
+            answer ->
+                answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID
+                    ? ask.apply(OptionalLong.empty()) // the leader runs version 0.1
+                    : CompletableFuture.completedFuture(answer))
         .orTimeout(millis, TimeUnit.MILLISECONDS) // the leader may have fallen silent
         .handle((answer, error) -> indexOf(leader, answer, error));
   }

@@ -39,6 +39,11 @@
  * was paused for however long answers only when a majority still stands behind it. A group of one
  * is its own majority and needs no round.
  *
+ * <p>A follower's question also tells its term, as it is after {@code b}. If that is not above
+ * {@code T}, and the follower and the leader are a majority of the voters, as in a group of three,
+ * they are the majority of step 3 and no round is needed. A replica that does not know yet what it
+ * has promised tells no term, just as it answers no probe.
+ *
  * <p>Followers share their questions as the leader shares its rounds ({@code SharedRounds}).
  *
  * <p><b>Lease reads</b> skip step 3 while a lease lasts ({@code LeaderLease}). With its term a

@@ -32,6 +32,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -61,6 +62,11 @@ public final class GroupServer implements AppendsInTurn.Log {
    * would answer a repeated id from memory, never does.
    */
   private final ClientId client = ClientId.randomId();
+
+  private volatile @Nullable KnownVoters knownVoters;
+
+  /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
+  private record KnownVoters(RaftConfiguration configuration, Voters voters) {}
 
   /** Wraps a server that has been built, started or not. */
   public GroupServer(RaftServer server, RaftGroupId group) throws IOException {
@@ -188,9 +194,14 @@ public final class GroupServer implements AppendsInTurn.Log {
 
   /** Those who vote now. */
   public Voters voters() {
-    return new Voters(
-        ids(division.getRaftConf().getCurrentPeers()),
-        ids(division.getRaftConf().getPreviousPeers()));
+    RaftConfiguration now = division.getRaftConf();
+    KnownVoters known = knownVoters;
+    if (known == null || !known.configuration().equals(now)) {
+      known =
+          new KnownVoters(now, new Voters(ids(now.getCurrentPeers()), ids(now.getPreviousPeers())));
+      knownVoters = known;
+    }
+    return known.voters();
   }
 
   /** How long a replica waits for its leader at the least, in milliseconds. */
@@ -214,11 +225,17 @@ public final class GroupServer implements AppendsInTurn.Log {
 
   /** How many entries of this replica's log a peer is not known to have committed. */
   public long entriesBehind(String peer) {
-    return division.getCommitInfos().stream()
-        .filter(info -> info.getServer().getId().toStringUtf8().equals(peer))
-        .mapToLong(info -> lastIndex() - info.getCommitIndex())
-        .findFirst()
-        .orElse(lastIndex());
+    return lastIndex() - commitOf(peer);
+  }
+
+  /* As far as this replica has heard; 0 if it has not. */
+  private long commitOf(String peer) {
+    for (CommitInfoProto info : division.getCommitInfos()) {
+      if (info.getServer().getId().toStringUtf8().equals(peer)) {
+        return info.getCommitIndex();
+      }
+    }
+    return 0;
   }
 
   /**
@@ -309,9 +326,13 @@ public final class GroupServer implements AppendsInTurn.Log {
 
   /**
    * Has this replica, the leader, send a follower the commit index now instead of with the next
-   * heartbeat, which may be half an election timeout away. Does nothing if it does not lead.
+   * heartbeat, which may be half an election timeout away. Does nothing if it does not lead, or the
+   * follower has said that it knows.
    */
   public void tellCommitIndex(String follower) {
+    if (commitOf(follower) >= commitIndex()) {
+      return;
+    }
     // Ratis does this for a follower that asks for its read index. The index it answers is not
     // confirmed as ours is, so only the side effect is of use. The group's server does it on this
     // thread; the whole server would have another one do it, and wait.

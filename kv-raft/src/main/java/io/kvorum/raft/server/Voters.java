@@ -22,7 +22,10 @@ public record Voters(Set<String> current, Set<String> previous) {
   }
 
   private static boolean majority(Set<String> voters, Set<String> replicas) {
-    long agreeing = voters.stream().filter(replicas::contains).count();
+    int agreeing = 0;
+    for (String replica : replicas) {
+      agreeing += voters.contains(replica) ? 1 : 0;
+    }
     return agreeing > voters.size() / 2;
   }
 }

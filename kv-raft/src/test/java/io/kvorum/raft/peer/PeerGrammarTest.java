@@ -43,6 +43,9 @@ class PeerGrammarTest {
     request(new PeerRequest.TermProbe("n1"), "0102" + "6e31");
     request(new PeerRequest.ReadIndex("n2", 5, false), "0103000000000000000" + "5" + "6e32");
     request(new PeerRequest.ReadIndex("n2", 5, true), "0105000000000000000" + "5" + "6e32");
+    String inTerm = "0000000000000005" + "0000000000000007" + "6e32";
+    request(new PeerRequest.ReadIndex("n2", 5, false, OptionalLong.of(7)), "0110" + inTerm);
+    request(new PeerRequest.ReadIndex("n2", 5, true, OptionalLong.of(7)), "0111" + inTerm);
     request(new PeerRequest.Transfer("n3", 5), "0104000000000000000" + "5" + "6e33");
     request(new PeerRequest.Greeting("n2", "5/1/a", true, N1_N2, "h:1"), "0106" + "01" + GREETING);
     request(new PeerRequest.Greeting("n2", "5/1/a", false, N1_N2, "h:1"), "0106" + "00" + GREETING);
@@ -105,6 +108,7 @@ class PeerGrammarTest {
         "0202",
         "0106",
         "010600",
+        "0110000000000000000500",
         "0163",
         "0109000000000000000561",
         "010100",
