@@ -159,18 +159,25 @@ public final class ReadIndexes {
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(2 * roundNanos);
     // The leader gets a little less time, so that its own verdict still arrives here in time.
-    Function<OptionalLong, CompletableFuture<PeerAnswer>> ask =
-        term ->
-            peers.ask(
-                leader, new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, term));
-    return ask.apply(ownTerm.get())
+    PeerRequest.ReadIndex question =
+        new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, ownTerm.get());
+    return ask(request -> peers.ask(leader, request), question)
+        .orTimeout(millis, TimeUnit.MILLISECONDS) // the leader may have fallen silent
+        .handle((answer, error) -> indexOf(leader, answer, error));
+  }
+
+  /** Asks once more, without the term, if the leader runs version 0.1. */
+  static CompletableFuture<PeerAnswer> ask(
+      Function<PeerRequest, CompletableFuture<PeerAnswer>> leader, PeerRequest.ReadIndex question) {
+    return leader
+        .apply(question)
         .thenCompose(
             answer ->
                 answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID
-                    ? ask.apply(OptionalLong.empty()) // the leader runs version 0.1
-                    : CompletableFuture.completedFuture(answer))
-        .orTimeout(millis, TimeUnit.MILLISECONDS) // the leader may have fallen silent
-        .handle((answer, error) -> indexOf(leader, answer, error));
+                    ? leader.apply(
+                        new PeerRequest.ReadIndex(
+                            question.asker(), question.timeoutMillis(), question.byLease()))
+                    : CompletableFuture.completedFuture(answer));
   }
 
   private static long indexOf(

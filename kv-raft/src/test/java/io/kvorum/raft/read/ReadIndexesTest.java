@@ -3,10 +3,13 @@ package io.kvorum.raft.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerRequest;
+import io.kvorum.raft.peer.Refusal;
 import io.kvorum.raft.server.Voters;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** When the question of a follower spares a round. The leader is a, in term 7. */
@@ -31,6 +34,20 @@ class ReadIndexesTest {
     assertThat(confirms("d", term, new Voters(THREE, Set.of()))).isFalse();
     assertThat(confirms("b", term, new Voters(FOUR, Set.of()))).isFalse();
     assertThat(confirms("b", term, new Voters(THREE, FOUR))).isFalse();
+  }
+
+  @Test
+  void aLeaderOfTheFirstReleaseIsAskedAsItUnderstands() {
+    PeerRequest understood = new PeerRequest.ReadIndex("b", 100, true);
+    CompletableFuture<PeerAnswer> answer =
+        ReadIndexes.ask(
+            request ->
+                CompletableFuture.completedFuture(
+                    request.equals(understood)
+                        ? new PeerAnswer.Index(5)
+                        : new PeerAnswer.Refused(Refusal.INVALID, "unknown kind")),
+            new PeerRequest.ReadIndex("b", 100, true, OptionalLong.of(7)));
+    assertThat(answer).isCompletedWithValue(new PeerAnswer.Index(5));
   }
 
   private static boolean confirms(String asker, OptionalLong term, Voters voters) {
