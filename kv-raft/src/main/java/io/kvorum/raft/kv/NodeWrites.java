@@ -16,7 +16,6 @@ import io.kvorum.raft.call.Serving;
 import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.parts.PartSpread;
 import io.kvorum.raft.server.GroupLevel;
-import io.kvorum.raft.submit.DelayedWrite;
 import io.kvorum.raft.submit.PendingWrite;
 import io.kvorum.raft.submit.Submitter;
 import io.kvorum.raft.txn.OpenTransaction;
@@ -209,8 +208,7 @@ public final class NodeWrites {
     ByteString encoded = Commands.request(request); // now: the caller may change its arrays later
     return level.has(request.level())
         ? submitter.write(encoded, deadline)
-        : new DelayedWrite(
-            level.reach(request.level(), deadline), () -> submitter.write(encoded, deadline));
+        : submitter.writeAfter(() -> level.reach(request.level(), deadline), encoded, deadline);
   }
 
   /** The checks of what this node may write. */

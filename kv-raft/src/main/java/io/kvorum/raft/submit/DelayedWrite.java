@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A write that is submitted only when something has come true. */
-public final class DelayedWrite implements PendingWrite {
+final class DelayedWrite implements PendingWrite {
 
   private final CompletableFuture<Reply> reply = new CompletableFuture<>();
 
@@ -21,7 +21,7 @@ public final class DelayedWrite implements PendingWrite {
    * @param condition when it fails, the write ends with its failure
    * @param submit submits the write, see {@link Submitter#write}
    */
-  public DelayedWrite(CompletableFuture<Void> condition, Supplier<PendingWrite> submit) {
+  DelayedWrite(CompletableFuture<Void> condition, Supplier<PendingWrite> submit) {
     CompletableFuture<Boolean> unused =
         condition
             .thenCompose(nothing -> submit(submit))

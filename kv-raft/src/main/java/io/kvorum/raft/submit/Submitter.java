@@ -40,6 +40,7 @@ public final class Submitter {
   private final Route route;
   private final Timer timer;
   private final InFlight inFlight;
+  private final InFlight delayed;
   private final DiskReserve reserve;
   private final EntryGroups groups;
   private final WriteSessions sessions;
@@ -70,6 +71,7 @@ public final class Submitter {
     this.timer = timer;
     this.reserve = reserve;
     this.inFlight = new InFlight(maxRequests, maxBytes);
+    this.delayed = new InFlight(maxRequests, maxBytes);
     this.groups = new EntryGroups(route::propose, EntryGroups.GROUP_BYTES, observer);
     this.sessions = new WriteSessions(this::beside, timer, sessionTimeToLive, System::nanoTime);
     this.maxCommandBytes = maxCommandBytes;
@@ -88,6 +90,21 @@ public final class Submitter {
   public PendingWrite write(ByteString request, Deadline deadline) {
     return admit(
         Submission.Kind.NUMBERED, request, request.size() + CommandPart.NUMBER_BYTES, deadline);
+  }
+
+  /**
+   * As {@link #write}, once something has come true. Writes that wait so have the same limits as
+   * those under way, but are counted apart: they must not keep out the writes that need not wait.
+   *
+   * @param condition asked only if the write may wait; must end by the deadline, and not throw
+   * @throws OverloadedException if too much is waiting
+   */
+  public PendingWrite writeAfter(
+      Supplier<CompletableFuture<Void>> condition, ByteString request, Deadline deadline) {
+    delayed.enter(request.size());
+    return new DelayedWrite(
+        condition.get().whenComplete((nothing, error) -> delayed.leave(request.size())),
+        () -> write(request, deadline));
   }
 
   /**

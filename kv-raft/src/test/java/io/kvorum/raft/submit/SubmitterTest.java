@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.DiskFullException;
+import io.kvorum.api.OverloadedException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Timer;
+import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.server.Absence;
@@ -24,7 +26,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Urgent commands at a replica that follows n2, and whose disk is low. */
+/** Urgent and delayed commands at a replica that follows n2, and whose disk is low. */
 final class SubmitterTest {
 
   private static final ByteString URGENT = Commands.of(new Request.Clock(7));
@@ -65,6 +67,21 @@ final class SubmitterTest {
           .hasMessageContaining("n2");
     }
     assertThat(asked).isEmpty();
+  }
+
+  @Test
+  void onlySoManyWritesWaitForACondition() {
+    CompletableFuture<Void> condition = new CompletableFuture<>();
+    for (int i = 0; i < 10; i++) {
+      assertThat(submitter.writeAfter(() -> condition, URGENT, deadline()).reply()).isNotDone();
+    }
+    assertThatThrownBy(() -> submitter.writeAfter(() -> condition, URGENT, deadline()))
+        .isInstanceOf(OverloadedException.class);
+    assertThat(submitter.inFlight()).isEqualTo(new NodeStatistics.InFlight(0, 10, 0, 1_000));
+
+    condition.completeExceptionally(new IllegalStateException("it never comes true"));
+    assertThat(submitter.writeAfter(CompletableFuture::new, URGENT, deadline()).reply())
+        .isNotDone();
   }
 
   private static Deadline deadline() {
