@@ -40,6 +40,12 @@ final class GroupsCommandsTest {
       assertThat(Run.of("groups", "merge", "c", "--at", address).err()).isEmpty();
       assertThat(lines(address)).containsExactly("(the first key)\ta\tn1");
 
+      assertThat(Run.of("groups", "split", "c", "--at", address).err()).isEmpty();
+      assertThat(Run.of("groups", "split", "x", "a", "--at", address).err()).isEmpty();
+      assertThat(lines(address)).containsExactly("(the first key)\ta\tn1", "c\ta\tn1", "x\ta\tn1");
+      assertThat(Run.of("groups", "merge", "c", "--at", address).err()).isEmpty();
+      assertThat(lines(address)).containsExactly("(the first key)\ta\tn1", "x\ta\tn1");
+
       Run moved = Run.of("groups", "move", "b", "--from", "63", "--keys", "hex", "--at", address);
       assertThat(moved.err()).isEmpty();
       assertThat(moved.code()).isEqualTo(DONE);

@@ -428,6 +428,11 @@ public final class KvStateMachine extends BaseStateMachine {
       listener.applied(position);
     }
 
+    @Override
+    public void routesChanged() {
+      listener.routesChanged();
+    }
+
     private void advance(LogPosition position) {
       updateLastAppliedTermIndex(position.term(), position.index());
       backlog.applied(position.index());

@@ -40,4 +40,7 @@ public interface ReplicaListener {
 
   /** This replica follows another leader than before, or the same one again; it may lead itself. */
   default void leaderChanged() {}
+
+  /** An entry has replaced the catalog of routes; the new one can be read in the store. */
+  default void routesChanged() {}
 }

@@ -439,6 +439,21 @@ public final class KvGroups {
   }
 
   /**
+   * Splits the range that holds a key: {@link #ranges} shows one that begins at the key. Both stay
+   * in their group, so this is one change of the routes, and no data moves. The call may be
+   * repeated. A {@link #move} takes back the splits at the keys that it names; so to join a range
+   * with the one before it, move it to the group of that one.
+   *
+   * @throws InvalidArgumentException if the key is empty, or the keys of all splits would take more
+   *     than 32 KiB
+   * @throws UnavailableException if there are no routes, or the first group does not answer
+   */
+  public void split(byte[] key) {
+    ArgumentChecks.writeKey(key);
+    sharding.split(key.clone());
+  }
+
+  /**
    * Spreads the leaders of the first group and of those that have routes over the nodes that can be
    * reached, and the keys over the groups. A key weighs what it has of all bytes, and of the writes
    * of the last ten minutes. Reads all keys once.
@@ -561,6 +576,11 @@ public final class KvGroups {
       @Override
       public void move(KeyRange keys, String group, Duration timeout) {
         KvGroups.this.move(keys, group, timeout);
+      }
+
+      @Override
+      public void split(byte[] key) {
+        KvGroups.this.split(key);
       }
 
       @Override

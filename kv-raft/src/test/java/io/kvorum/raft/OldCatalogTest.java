@@ -22,10 +22,12 @@ import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.group.GroupReplica;
 import io.kvorum.raft.shard.Sharding;
 import io.kvorum.store.rocks.RocksMvccStore;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +92,24 @@ class OldCatalogTest {
     }
   }
 
+  @Test
+  void aStartedNodeHearsOfANewCatalogWithoutLooking(@TempDir Path dir, @TempDir Path other) {
+    Timer stopped = new Timer("late");
+    stopped.close();
+    try (KvNode node = KvNode.open(dir)) {
+      var unused = add(node, "a");
+      Sharding late = lateNode(node, other, stopped);
+      try {
+        late.start();
+        assertThat(other.resolve("routes")).doesNotExist();
+        node.groups().route(Routes.all("a"));
+        Awaitility.await().atMost(BOUND).until(() -> Files.exists(other.resolve("routes")));
+      } finally {
+        late.close();
+      }
+    }
+  }
+
   private static long commit(Access group, Request request) {
     Outcome outcome = group.urgently(request, Deadline.after(BOUND)).join().outcomes().get(0);
     return ((Outcome.Committed) outcome).commitTs();
@@ -101,7 +121,7 @@ class OldCatalogTest {
     return node.groups().get(group).replica();
   }
 
-  /* Never started, so it looks into the catalog only when it has to. */
+  /* Until it is started, it looks into the catalog only when it has to. */
   private static Sharding lateNode(KvNode node, Path dir, Timer timer) {
     return new Sharding(
         node.groups().first(),

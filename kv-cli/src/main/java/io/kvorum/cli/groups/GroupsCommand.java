@@ -78,18 +78,26 @@ public final class GroupsCommand {
   @Command(
       name = "split",
       mixinStandardHelpOptions = true,
-      description = "Splits the range that holds a key: from the key on, another group has it.")
+      description = "Splits the range that holds a key: a new one begins at the key.")
   int split(
       @Parameters(paramLabel = "KEY", description = "the first key of the new range") String key,
-      @Parameters(paramLabel = "GROUP", description = "the group that gets it") String group,
+      @Parameters(
+              paramLabel = "GROUP",
+              arity = "0..1",
+              description = "the group that gets it. Default: it stays where it is")
+          @Nullable String group,
       @Mixin MemberOptions nodes,
       @Mixin Forms forms) {
     byte[] start = forms.key(key);
     return with(
         nodes,
         routes -> {
-          KeyRange range = at(routes, each -> each.contains(start)).keys();
-          routes.move(KeyRange.of(start, range.end()), group);
+          RoutedRange range = at(routes, each -> each.contains(start));
+          if (group == null || group.equals(range.group())) {
+            routes.split(start);
+          } else {
+            routes.move(KeyRange.of(start, range.keys().end()), group);
+          }
         });
   }
 

@@ -42,6 +42,9 @@ public final class ApplyLoop {
     /** Everything up to this position can be read now. */
     void applied(LogPosition position);
 
+    /** An entry has replaced the catalog of routes; the new one can be read in the store. */
+    default void routesChanged() {}
+
     /** The loop has ended for good; called once, after the futures completed. */
     void failed(Throwable first);
   }
@@ -210,6 +213,9 @@ public final class ApplyLoop {
           replies.add(new Reply(last, false, batch.carryOut(last, commands.get(replies.size()))));
         } while (replies.size() < fresh.size() && !batch.isFull());
         batch.commit();
+        if (batch.hasChangedRoutes()) {
+          observer.routesChanged();
+        }
       }
     }
     return replies;

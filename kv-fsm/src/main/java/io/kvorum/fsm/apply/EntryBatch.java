@@ -51,6 +51,10 @@ final class EntryBatch implements AutoCloseable {
     FeatureLevel.keepOutFirstRelease(batch);
   }
 
+  boolean hasChangedRoutes() {
+    return interpreter.hasChangedRoutes();
+  }
+
   boolean isFull() {
     return batch.approximateBytes() >= FULL_BYTES;
   }

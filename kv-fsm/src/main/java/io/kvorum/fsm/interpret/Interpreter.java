@@ -36,6 +36,7 @@ public final class Interpreter {
   private final Uploads uploads;
   private final LargeSweep sweep;
   private final HandOvers handOvers;
+  private boolean hasChangedRoutes;
 
   /** For all commands that go into the batch: it keeps what it has looked up. */
   public Interpreter(RaftBatch batch) {
@@ -83,6 +84,11 @@ public final class Interpreter {
     commits.write();
     batch.advanceTo(hint); // time passes, whatever became of the requests
     return outcomes;
+  }
+
+  /** Whether a command has replaced the catalog of routes. */
+  public boolean hasChangedRoutes() {
+    return hasChangedRoutes;
   }
 
   private boolean isWithin(Request request, long hint, long upTo) {
@@ -265,6 +271,7 @@ public final class Interpreter {
             .putLong(version + 1)
             .put(routes.content())
             .array());
+    hasChangedRoutes = true;
     return new Outcome.Committed(now);
   }
 

@@ -25,6 +25,7 @@ public final class RouteCalls {
   static final int RANGES = 48;
   static final int MOVE = 49;
   static final int BALANCE = 50;
+  static final int SPLIT = 51;
 
   /** What can be asked for. */
   public interface Routed {
@@ -35,6 +36,8 @@ public final class RouteCalls {
     String underWay();
 
     void move(KeyRange keys, String group, Duration timeout);
+
+    void split(byte[] key);
 
     void balance(Duration timeout);
   }
@@ -67,7 +70,7 @@ public final class RouteCalls {
   }
 
   static boolean is(int kind) {
-    return kind >= RANGES && kind <= BALANCE;
+    return kind >= RANGES && kind <= SPLIT;
   }
 
   /** Null if it is another call. */
@@ -88,6 +91,9 @@ public final class RouteCalls {
       int kind = question.kind();
       if (kind == RANGES) {
         return ranges(groups);
+      } else if (kind == SPLIT) {
+        groups.split(question.present());
+        return Problem.none().message();
       }
       Duration timeout = Duration.ofMillis(question.number());
       if (kind == MOVE) {

@@ -77,6 +77,11 @@ public final class RunningRoutes {
                 .bytes(group.getBytes(UTF_8)));
   }
 
+  /** See {@link io.kvorum.raft.KvGroups#split}. */
+  public void split(byte[] key) {
+    Object unused = ask(new Parts.Writer().kind(RouteCalls.SPLIT).bytes(key));
+  }
+
   /** See {@link io.kvorum.raft.KvGroups#balance}. */
   public void balance() {
     Object unused = ask(new Parts.Writer().kind(RouteCalls.BALANCE).number(timeout.toMillis()));

@@ -19,6 +19,7 @@
  *                                              under way; from, up to, group, leader
  *   call 49  move     millis(8) bytes bytes bytes     ->  (empty)          from, up to, group
  *   call 50  balance  millis(8)                       ->  (empty)
+ *   call 51  split    bytes                           ->  (empty)          at this key
  *
  *   options := 0 linearizable | 1 lease | 2 at least number | 3 at number | 4 at most number ms old
  *   version := bytes commit(8) expiry(8) large(8) id(8)      large: the length, -1 for any other value

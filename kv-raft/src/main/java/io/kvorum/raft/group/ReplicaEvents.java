@@ -32,6 +32,7 @@ final class ReplicaEvents implements ReplicaListener {
   private volatile @Nullable PeerService service;
   private volatile @Nullable Runnable onFailure;
   private volatile @Nullable Runnable onLeader;
+  private volatile Runnable onRoutes = () -> {};
 
   /**
    * @param discardLog removes the entries of the Raft log, which is not open
@@ -101,6 +102,15 @@ final class ReplicaEvents implements ReplicaListener {
     if (action != null) {
       action.run();
     }
+  }
+
+  void watchRoutes(Runnable watcher) {
+    onRoutes = watcher;
+  }
+
+  @Override
+  public void routesChanged() {
+    onRoutes.run();
   }
 
   @Override

@@ -76,6 +76,11 @@ public record ReplicaState(
     return new ReplicaState(store, machine, applied, clock, events, serving, observation);
   }
 
+  /** Tells this watcher, and no earlier one, of each new catalog of routes. It must not block. */
+  public void watchRoutes(Runnable watcher) {
+    events.watchRoutes(watcher);
+  }
+
   @Override
   public StateMachine stateMachine() {
     return machine;

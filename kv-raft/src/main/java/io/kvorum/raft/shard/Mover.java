@@ -27,6 +27,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +60,9 @@ final class Mover {
    * What the catalog keeps free of its {@link InterpreterLimits#ROUTES_BYTES} for other changes.
    */
   private static final int ROOM_BYTES = 64 << 10;
+
+  /** Of that room, so that splits never leave a move without a place to note its end. */
+  private static final int SPLITS_BYTES = ROOM_BYTES / 2;
 
   private final String node;
   private final Shards shards;
@@ -143,6 +147,23 @@ final class Mover {
       }
       Waiting.pause(POLL_NANOS, "while keys were moved");
     }
+  }
+
+  /** Lets a range begin at a key, in the group that holds it. */
+  void split(byte[] key, Deadline deadline) {
+    change(
+        now -> {
+          RouteTable next = now.splitAt(key);
+          if (next.splits().stream().mapToInt(split -> Integer.BYTES + split.length).sum()
+              > SPLITS_BYTES) {
+            throw new InvalidArgumentException(
+                "the keys of all splits may take "
+                    + SPLITS_BYTES
+                    + " bytes; split at a shorter key, or merge other ranges");
+          }
+          return next;
+        },
+        () -> deadline);
   }
 
   private RouteTable newest(Deadline deadline) {
@@ -331,9 +352,13 @@ final class Mover {
 
   /* Whatever others change meanwhile. */
   private void change(UnaryOperator<RouteTable> change) {
+    change(change, () -> Deadline.after(TIMEOUT));
+  }
+
+  private void change(UnaryOperator<RouteTable> change, Supplier<Deadline> ofAttempt) {
     while (true) {
-      Deadline deadline = Deadline.after(TIMEOUT);
-      RouteTable now = catalog.awaitNewest(deadline).orElseThrow();
+      Deadline deadline = ofAttempt.get();
+      RouteTable now = newest(deadline);
       RouteTable next = change.apply(now);
       try {
         if (next != now) {

@@ -22,12 +22,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of the catalog, version 2, integers big-endian:
+ * The bytes of the catalog, version 2, or 3 while it has splits; integers big-endian:
  *
  * <pre>
  *   catalog := u8 version  u32 groups group*  u32 firsts first*  u32 helds held*
  *              u32 formers former*  u32 wanteds wanted*  u32 pieces piece*  bytes problem
  *                                                            one piece at most; the problem in UTF-8
+ *              [ u32 splits bytes* ]                           in version 3; rising
  *   group   := bytes                                           its name in UTF-8
  *   first   := bytes start  u32 group                          as held
  *   held    := bytes start  u32 group  u64 since               rising; the first at the empty key
@@ -41,13 +42,14 @@ import org.jspecify.annotations.Nullable;
 final class RouteFormat {
 
   private static final byte VERSION = 2;
+  private static final byte VERSION_WITH_SPLITS = 3;
 
   private RouteFormat() {}
 
   static byte[] encode(RouteTable table) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeByte(VERSION);
+      out.writeByte(table.splits().isEmpty() ? VERSION : VERSION_WITH_SPLITS);
       out.writeInt(table.groups().size());
       for (String group : table.groups()) {
         write(out, group.getBytes(UTF_8));
@@ -86,6 +88,12 @@ final class RouteFormat {
         out.writeLong(piece.number());
       }
       write(out, table.problem().getBytes(UTF_8));
+      if (!table.splits().isEmpty()) {
+        out.writeInt(table.splits().size());
+        for (byte[] split : table.splits()) {
+          write(out, split);
+        }
+      }
     } catch (IOException e) {
       throw new UncheckedIOException("writing to an array", e);
     }
@@ -112,9 +120,10 @@ final class RouteFormat {
   static RouteTable decode(long version, byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
-      if (in.get() != VERSION) {
+      byte format = in.get();
+      if (format != VERSION && format != VERSION_WITH_SPLITS) {
         throw new StoreCorruptException(
-            "this release of Kvorum does not know version " + bytes[0] + " of the routes", null);
+            "this release of Kvorum does not know version " + format + " of the routes", null);
       }
       List<String> groups = many(in, next -> new String(present(next), UTF_8));
       Routes first =
@@ -127,6 +136,7 @@ final class RouteFormat {
       List<Piece> pieces =
           many(in, next -> new Piece(range(next), next.getInt(), next.getInt(), next.getLong()));
       String problem = new String(present(in), UTF_8);
+      List<byte[]> splits = format == VERSION ? List.of() : many(in, RouteFormat::present);
       if (in.hasRemaining() || pieces.size() > 1) {
         throw new StoreCorruptException("the catalog of routes holds what it must not", null);
       }
@@ -138,7 +148,8 @@ final class RouteFormat {
           formers,
           wanted,
           pieces.isEmpty() ? null : pieces.get(0),
-          problem);
+          problem,
+          splits);
     } catch (BufferUnderflowException e) {
       throw new StoreCorruptException("the catalog of routes cannot be read", e);
     } catch (IllegalArgumentException e) {

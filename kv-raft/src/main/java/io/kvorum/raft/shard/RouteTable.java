@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntToLongFunction;
@@ -74,6 +75,7 @@ final class RouteTable {
   private final List<Wanted> wanted;
   private final @Nullable Piece piece;
   private final String problem;
+  private final List<byte[]> splits;
   private final Routes routes;
   private final long lastChange;
 
@@ -81,6 +83,7 @@ final class RouteTable {
    * @param first what was defined at first
    * @param held the first one begins at the empty key; rising
    * @param problem why the last attempt to move something has failed; empty: it has not
+   * @param splits keys at which a range begins, even if the one before is of the same group; rising
    * @throws IllegalArgumentException if the parts do not fit together; no such table is ever stored
    */
   RouteTable(
@@ -91,7 +94,8 @@ final class RouteTable {
       List<Former> formers,
       List<Wanted> wanted,
       @Nullable Piece piece,
-      String problem) {
+      String problem,
+      List<byte[]> splits) {
     this.version = version;
     this.first = first;
     this.groups = List.copyOf(groups);
@@ -100,7 +104,11 @@ final class RouteTable {
     this.wanted = List.copyOf(wanted);
     this.piece = piece;
     this.problem = problem;
+    this.splits = List.copyOf(splits);
     this.routes = routes(held, groups);
+    for (int i = 0; i < splits.size(); i++) {
+      checkRises(i == 0 ? FIRST_KEY : splits.get(i - 1), splits.get(i));
+    }
     formers.forEach(former -> checkGroup(former.group(), groups));
     wanted.forEach(one -> checkGroup(one.to(), groups));
     if (piece != null) {
@@ -126,14 +134,18 @@ final class RouteTable {
     checkGroup(held.get(0).group(), groups);
     Routes all = Routes.all(groups.get(held.get(0).group()));
     for (Held one : held.subList(1, held.size())) {
-      check(
-          Arrays.compareUnsigned(last, one.start()) < 0,
-          "border " + hex(one.start()) + " is not above " + hex(last));
+      checkRises(last, one.start());
       checkGroup(one.group(), groups);
       all = all.from(one.start(), groups.get(one.group()));
       last = one.start();
     }
     return all;
+  }
+
+  private static void checkRises(byte[] last, byte[] border) {
+    check(
+        Arrays.compareUnsigned(last, border) < 0,
+        "border " + hex(border) + " is not above " + hex(last));
   }
 
   private static void checkGroup(int group, List<String> groups) {
@@ -156,7 +168,7 @@ final class RouteTable {
     for (Routes.Part part : routes.parts(KeyRange.all())) {
       held.add(new Held(start(part.range()), groups.indexOf(part.group()), 0));
     }
-    return new RouteTable(0, routes, groups, held, List.of(), List.of(), null, "");
+    return new RouteTable(0, routes, groups, held, List.of(), List.of(), null, "", List.of());
   }
 
   /** 1 or more once it is stored. */
@@ -192,6 +204,10 @@ final class RouteTable {
     return problem;
   }
 
+  List<byte[]> splits() {
+    return splits;
+  }
+
   /** Which group holds which keys now. */
   Routes routes() {
     return routes;
@@ -203,6 +219,16 @@ final class RouteTable {
   List<Part> parts(KeyRange range) {
     return routes.parts(range).stream()
         .map(part -> new Part(part.range(), part.group(), false))
+        .toList();
+  }
+
+  /** All ranges as users see them. Calls go by {@link #parts}, so a split costs them nothing. */
+  List<Part> ranges() {
+    NavigableSet<byte[]> borders = sorted(splits);
+    return parts(KeyRange.all()).stream()
+        .flatMap(
+            part ->
+                cut(part.keys(), borders).stream().map(keys -> new Part(keys, part.group(), false)))
         .toList();
   }
 
@@ -308,8 +334,7 @@ final class RouteTable {
 
   /* The range, cut wherever anything changes. */
   private List<KeyRange> segments(KeyRange range) {
-    TreeSet<byte[]> borders = new TreeSet<>(Arrays::compareUnsigned);
-    held.forEach(one -> borders.add(one.start()));
+    NavigableSet<byte[]> borders = sorted(held.stream().map(Held::start).toList());
     for (Former former : formers) {
       borders.add(start(former.keys()));
       byte[] end = former.keys().end();
@@ -317,9 +342,19 @@ final class RouteTable {
         borders.add(end);
       }
     }
+    return cut(KeyRange.of(start(range), range.end()), borders);
+  }
+
+  private static NavigableSet<byte[]> sorted(List<byte[]> keys) {
+    NavigableSet<byte[]> sorted = new TreeSet<>(Arrays::compareUnsigned);
+    sorted.addAll(keys);
+    return sorted;
+  }
+
+  private static List<KeyRange> cut(KeyRange range, NavigableSet<byte[]> borders) {
     List<KeyRange> segments = new ArrayList<>();
-    byte[] from = start(range);
-    for (byte[] border : borders.tailSet(from, false)) {
+    byte[] from = range.start();
+    for (byte[] border : borders.tailSet(start(range), false)) {
       if (range.contains(border)) {
         segments.add(KeyRange.of(from, border));
         from = border;
@@ -340,10 +375,21 @@ final class RouteTable {
   RouteTable withGroup(String name) {
     List<String> more = new ArrayList<>(groups);
     more.add(name);
-    return new RouteTable(version, first, more, held, formers, wanted, piece, problem);
+    return new RouteTable(version, first, more, held, formers, wanted, piece, problem, splits);
   }
 
-  /** The same with a wish, which takes the place of earlier ones for the same keys. */
+  /** The same with a range that begins at a key; this one if the key is a split already. */
+  RouteTable splitAt(byte[] key) {
+    NavigableSet<byte[]> all = sorted(splits);
+    return all.add(key)
+        ? new RouteTable(
+            version, first, groups, held, formers, wanted, piece, problem, List.copyOf(all))
+        : this;
+  }
+
+  /**
+   * The same with a wish, which takes the place of earlier ones, and of splits, at the same keys.
+   */
   RouteTable wanting(KeyRange keys, int to) {
     List<Wanted> all = new ArrayList<>();
     for (Wanted one : wanted) {
@@ -351,7 +397,8 @@ final class RouteTable {
       rests.forEach(rest -> all.add(new Wanted(rest, one.to(), one.number())));
     }
     all.add(new Wanted(keys, to, version + 1));
-    return new RouteTable(version, first, groups, held, formers, all, piece, problem);
+    List<byte[]> others = splits.stream().filter(split -> !keys.contains(split)).toList();
+    return new RouteTable(version, first, groups, held, formers, all, piece, problem, others);
   }
 
   /** The same without a wish, which has come true. */
@@ -359,7 +406,7 @@ final class RouteTable {
     List<Wanted> rest = new ArrayList<>(wanted);
     rest.remove(done);
     String left = rest.isEmpty() ? "" : problem;
-    return new RouteTable(version, first, groups, held, formers, rest, piece, left);
+    return new RouteTable(version, first, groups, held, formers, rest, piece, left, splits);
   }
 
   /**
@@ -375,7 +422,7 @@ final class RouteTable {
     if (piece != null) {
       next.add(new Wanted(piece.keys(), piece.to(), -piece.number()));
     }
-    return new RouteTable(version, first, groups, held, formers, next, null, why);
+    return new RouteTable(version, first, groups, held, formers, next, null, why, splits);
   }
 
   /**
@@ -387,12 +434,12 @@ final class RouteTable {
     Piece next = new Piece(keys, from, to, version + 1);
     List<Wanted> others = new ArrayList<>(wanted);
     others.removeIf(one -> one.isBrokenOff() && one.keys().equals(keys));
-    return new RouteTable(version, first, groups, held, formers, others, next, why);
+    return new RouteTable(version, first, groups, held, formers, others, next, why, splits);
   }
 
   /** The same after the piece that was being moved has stayed where it was. */
   RouteTable resting() {
-    return new RouteTable(version, first, groups, held, formers, wanted, null, problem);
+    return new RouteTable(version, first, groups, held, formers, wanted, null, problem, splits);
   }
 
   /**
@@ -423,7 +470,7 @@ final class RouteTable {
     readable.add(new Former(done.keys(), done.from(), since));
     readable.removeIf(former -> former.until() <= oldest.applyAsLong(former.group()));
     String left = wanted.size() > 1 ? problem : ""; // it may be that of another wish
-    return new RouteTable(version, first, groups, joined, readable, wanted, null, left);
+    return new RouteTable(version, first, groups, joined, readable, wanted, null, left, splits);
   }
 
   /** What is left of a range without another one. */

@@ -84,6 +84,14 @@ public final class Sharding {
   /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
   public void start() {
     timer.every(Sweeper.EVERY.toNanos(), () -> threads.users().execute(this::look));
+    first.state().watchRoutes(() -> threads.users().execute(this::follow));
+  }
+
+  /* A catalog that comes with a checkpoint is not told; the next look finds it. */
+  private void follow() {
+    if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) {
+      mover.look();
+    }
   }
 
   /* It may wait for other nodes; the next look then comes later. */
@@ -102,6 +110,7 @@ public final class Sharding {
 
   /** Ends the thread that moves ranges; another node goes on with them. */
   public void close() {
+    first.state().watchRoutes(() -> {});
     mover.close();
     shards.close();
     copy.close();
@@ -189,7 +198,7 @@ public final class Sharding {
     Optional<RouteTable> table = catalog.awaitNewest(Deadline.after(timeout));
     Map<String, Optional<String>> leaders = new HashMap<>();
     return table.stream()
-        .flatMap(known -> known.parts(KeyRange.all()).stream())
+        .flatMap(known -> known.ranges().stream())
         .map(
             part ->
                 new RoutedRange(
@@ -252,6 +261,11 @@ public final class Sharding {
     return "keys are moving to "
         + String.join(", ", groups)
         + (table.problem().isEmpty() ? "" : "; the last attempt failed: " + table.problem());
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#split}. */
+  public void split(byte[] key) {
+    mover.split(key, Deadline.after(timeout));
   }
 
   /** Moves keys to a group, see {@link io.kvorum.raft.KvGroups#move}. */

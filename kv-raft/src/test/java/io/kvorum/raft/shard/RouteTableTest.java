@@ -106,6 +106,31 @@ final class RouteTableTest {
         .containsExactly(range(1, 3), range(5, 9), range(3, 5));
   }
 
+  @Test
+  void aSplitStaysUntilAMoveNamesItsKey() {
+    RouteTable split = stored(2, FIRST.splitAt(key(8)).splitAt(key(1)).splitAt(key(7)));
+    assertThat(split.splitAt(key(7))).isSameAs(split);
+    assertThat(split.parts(KeyRange.all())).isEqualTo(FIRST.parts(KeyRange.all()));
+    assertThat(split.ranges())
+        .extracting(part -> part.keys().end())
+        .containsExactly(key(1), key(3), key(6), key(7), key(8), null);
+
+    RouteTable moving = split.wanting(range(7, 8), 0).moving(range(7, 8), 2, 0, "");
+    RouteTable moved = moving.moved(Objects.requireNonNull(moving.piece()), 5, group -> 0);
+    assertThat(stored(3, moved).splits()).containsExactly(key(1), key(8));
+  }
+
+  @Test
+  void splitsThatAreCutOrDoNotRiseAreRefused() {
+    byte[] bytes = RouteFormat.encode(FIRST.splitAt(key(1)).splitAt(key(2)));
+    assertThatThrownBy(() -> RouteFormat.decode(1, Arrays.copyOf(bytes, bytes.length - 1)))
+        .isInstanceOf(StoreCorruptException.class);
+    bytes[bytes.length - 1] = '1';
+    assertThatThrownBy(() -> RouteFormat.decode(1, bytes))
+        .isInstanceOf(StoreCorruptException.class)
+        .hasMessageContaining("border 6b31 is not above 6b31");
+  }
+
   private static RouteTable stored(long version, RouteTable table) {
     return RouteFormat.decode(version, RouteFormat.encode(table));
   }
@@ -156,10 +181,10 @@ final class RouteTableTest {
       assertThatThrownBy(() -> RouteFormat.decode(1, cut))
           .isInstanceOf(StoreCorruptException.class);
     }
-    bytes[0] = 3;
+    bytes[0] = 4;
     assertThatThrownBy(() -> RouteFormat.decode(1, bytes))
         .isInstanceOf(StoreCorruptException.class)
-        .hasMessageContaining("version 3");
+        .hasMessageContaining("version 4");
     assertThat(new String(bytes, UTF_8)).contains("it was raining");
   }
 }

@@ -128,6 +128,7 @@ class ShardedHistoryTest {
         KvNode node = cluster.running().get(random.nextInt(cluster.running().size()));
         node.groups().move(keys, group, Duration.ofSeconds(3));
         moves.incrementAndGet();
+        node.groups().split(from);
       } catch (KvException | IllegalStateException e) {
         // The node closes, or the move takes longer; then the next one replaces it.
       }
