@@ -442,7 +442,8 @@ public final class KvGroups {
    * Splits the range that holds a key: {@link #ranges} shows one that begins at the key. Both stay
    * in their group, so this is one change of the routes, and no data moves. The call may be
    * repeated. A {@link #move} takes back the splits at the keys that it names; so to join a range
-   * with the one before it, move it to the group of that one.
+   * with the one before it, move it to the group of that one. {@link #balance} takes back those at
+   * the keys that it moves.
    *
    * @throws InvalidArgumentException if the key is empty, or the keys of all splits would take more
    *     than 32 KiB

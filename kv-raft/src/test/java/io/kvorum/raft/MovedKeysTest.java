@@ -34,9 +34,11 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -261,9 +263,10 @@ class MovedKeysTest {
   @Test
   void keysAreSpreadOverTheGroups() {
     add("c");
-    for (int i = 0; i < 3_000; i++) {
-      var unused = kv.putAsync(numbered(i), new byte[200]);
-    }
+    IntStream.range(0, 3_000)
+        .mapToObj(i -> kv.putAsync(numbered(i), new byte[200]))
+        .toList()
+        .forEach(CompletableFuture::join);
     move(KeyRange.of(bytes("n2999"), bytes("x")), "c");
 
     node.groups().balance(PATIENCE);

@@ -8,6 +8,7 @@ import io.kvorum.raft.tls.Dialling;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
@@ -24,8 +25,10 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * an entry commits and whenever a follower tells a new commit index. What they could tell then, the
  * commit index, they only send with an entry or a heartbeat; so each finds that there is nothing to
  * do, which costs two changes of threads. For an entry in a group of three that is eight times.
+ *
+ * <p>They repeat a heartbeat that a read waits for. One that passes an unanswered append tells the
+ * follower no commit index, and in a quiet group the next one is half an election timeout away.
  *
  * <p>They send a checkpoint only to a replica that answers, beside the heartbeats, as {@link
  * CatchUp} says. Ratis sends it instead of them, holds each part in memory for some seconds after
@@ -95,9 +101,13 @@ public final class Appenders implements RpcType {
 
     private final CatchUp catchUp;
     private final Followers followers;
+    private final AwaitForSignal signal = new KeptSignal(getFollowerId());
 
     /* Decided once for each pass of the appender's thread, which asks in this order. */
     private boolean checkpointWaits;
+
+    /* The commit index that the follower is to hear of before the next heartbeat is due. */
+    private final AtomicLong owed = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
 
     Appender(
         RaftServer.Division server, LeaderState state, FollowerInfo follower, Followers followers) {
@@ -166,9 +176,30 @@ public final class Appenders implements RpcType {
       return ((GuardedServices) getServer().getRaftServer().getServerRpc()).unguarded();
     }
 
-    /* Whoever calls has made its change before, so nothing is missed. */
+    @Override
+    public AwaitForSignal getEventAwaitForSignal() {
+      return signal;
+    }
+
+    @Override
+    public void triggerHeartbeat() {
+      owed.accumulateAndGet(getRaftLog().getLastCommittedIndex(), Math::max);
+      super.triggerHeartbeat();
+    }
+
+    private boolean canTellWhatIsOwed() {
+      return getFollower().getCommitIndex() < owed.get()
+          && !hasAppendEntries() // they would tell it
+          && !hasPendingDataRequests()
+          && isReached();
+    }
+
+    /* Whoever calls has made its change before, so nothing is missed. Each answer calls it. */
     @Override
     public void notifyLogAppender() {
+      if (canTellWhatIsOwed()) {
+        super.triggerHeartbeat();
+      }
       if (shouldSendAppendEntries()) {
         super.notifyLogAppender();
       }

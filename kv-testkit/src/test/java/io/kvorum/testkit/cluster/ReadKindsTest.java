@@ -79,6 +79,24 @@ class ReadKindsTest {
     }
   }
 
+  /** Here a heartbeat comes every ten seconds. The slower follower asks before it has the write. */
+  @Test
+  void aReadAtAFollowerRightAfterAWriteWaitsForNoHeartbeat() {
+    try (LocalCluster quiet =
+        LocalCluster.start(
+            folder.resolve("quiet"),
+            3,
+            builder -> builder.electionTimeout(Duration.ofSeconds(20), Duration.ofSeconds(28)))) {
+      ReplicatedKv leader = quiet.awaitKv();
+      quiet.running().forEach(node -> node.awaitLeader(Duration.ofSeconds(30)));
+      ReplicatedKv follower = quiet.awaitFollower().kv().withTimeout(Duration.ofSeconds(5));
+      for (int i = 0; i < 300; i++) {
+        leader.put(bytes("k"), bytes("v" + i));
+        assertThat(follower.get(bytes("k"))).isEqualTo(bytes("v" + i));
+      }
+    }
+  }
+
   @Test
   void aLeaseDoesNotOutliveAHandOver() {
     for (int i = 0; i < 3; i++) {
