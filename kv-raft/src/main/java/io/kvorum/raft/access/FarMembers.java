@@ -109,6 +109,8 @@ final class FarMembers {
     private final LongFunction<ByteString> question;
     private final Deadline deadline;
     private final Set<String> asked = new TreeSet<>(); // since all were
+    private String trouble = "no time was left";
+    private @Nullable Throwable troubleCause;
 
     Search(LongFunction<ByteString> question, Deadline deadline) {
       this.question = question;
@@ -118,8 +120,7 @@ final class FarMembers {
     CompletableFuture<Parts.Reader> next() {
       serving.check();
       if (deadline.hasPassed()) {
-        return CompletableFuture.failedFuture(
-            new UnavailableException("no time was left to ask the group", null));
+        return giveUp();
       }
       Optional<String> member = whereabouts.member(asked);
       if (member.isEmpty() && !asked.isEmpty()) {
@@ -170,13 +171,19 @@ final class FarMembers {
     }
 
     private CompletableFuture<Parts.Reader> again(String why, @Nullable Throwable cause) {
+      trouble = why;
+      troubleCause = cause;
       CompletableFuture<Boolean> pause = new CompletableFuture<>();
       if (deadline.remainingNanos() <= PAUSE_NANOS
           || timer.after(PAUSE_NANOS, () -> pause.completeAsync(() -> true)) == null) {
-        return CompletableFuture.failedFuture(
-            new UnavailableException("the group could not be asked: " + why, cause));
+        return giveUp();
       }
       return pause.thenCompose(passed -> next());
+    }
+
+    private CompletableFuture<Parts.Reader> giveUp() {
+      return CompletableFuture.failedFuture(
+          new UnavailableException("the group could not be asked: " + trouble, troubleCause));
     }
   }
 

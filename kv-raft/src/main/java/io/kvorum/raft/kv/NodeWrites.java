@@ -130,7 +130,7 @@ public final class NodeWrites {
 
   private Commit stream(StreamedPut put, InputStream value, Duration timeout) {
     checkServing();
-    return level.has(Request.PARTS_LEVEL)
+    return level.has(Request.PARTS_LEVEL, Deadline.after(timeout))
         ? new PartedWrite(this, parts, timeout, put, value).run()
         : new LargeWrite(this, timeout, put, value).run();
   }

@@ -19,14 +19,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
  * The {@link FeatureLevel} of the group: has the log raise it when all members can do more, and
  * tells who holds it back. It asks the members for their releases only until the group can do all
- * that this replica can. Any thread; never blocks.
+ * that this replica can. Any thread; blocks only where it says so.
  */
 public final class GroupLevel {
 
@@ -35,7 +34,19 @@ public final class GroupLevel {
   private static final long ANSWER_MILLIS = 1_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final IntSupplier stored;
+  /** What the log has raised the level to. */
+  public interface Stored {
+
+    /** As far as this node knows; does not wait. */
+    int known();
+
+    /** The same, but a node without a replica of the group asks one, and waits for it. */
+    default int asked(Deadline deadline) {
+      return known();
+    }
+  }
+
+  private final Stored stored;
   private final Supplier<Set<String>> others;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
   private final IntFunction<CompletableFuture<?>> raise;
@@ -45,13 +56,12 @@ public final class GroupLevel {
   private volatile SortedMap<String, String> holdBack = new TreeMap<>();
 
   /**
-   * @param stored tells what the log has raised it to, as far as it is known; does not wait
    * @param others the members without this one, by name
    * @param ask asks one of them
    * @param raise has the log raise it, if this replica leads; ends when that is done or has failed
    */
   public GroupLevel(
-      IntSupplier stored,
+      Stored stored,
       Supplier<Set<String>> others,
       BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
       IntFunction<CompletableFuture<?>> raise,
@@ -71,9 +81,14 @@ public final class GroupLevel {
   /** Whether the group's log may hold what came with this level. */
   public boolean has(int level) {
     if (reached < level) {
-      reached = stored.getAsInt();
+      reached = stored.known();
     }
     return reached >= level;
+  }
+
+  /** The same for a thread that may wait, see {@link Stored#asked}. */
+  public boolean has(int level, Deadline deadline) {
+    return has(level) || stored.asked(deadline) >= level;
   }
 
   /**
