@@ -507,7 +507,9 @@ public final class KvNode implements AutoCloseable {
      * then gets a copy of the data in the background, and votes once it has everything. Later
      * starts may use the same settings.
      */
-    Builder join(String addresses);
+    default Builder join(String addresses) {
+      throw new UnsupportedOperationException("this builder joins no group");
+    }
 
     /**
      * Tells where the other members are reached, for example from a service registry. It is asked
@@ -516,7 +518,9 @@ public final class KvNode implements AutoCloseable {
      * need no lookup: they are resolved anew at each connection. A replica that starts with another
      * address tells it to the others by itself.
      */
-    Builder addresses(Function<String, Optional<String>> lookup);
+    default Builder addresses(Function<String, Optional<String>> lookup) {
+      throw new UnsupportedOperationException("this builder looks up no addresses");
+    }
 
     /**
      * The name of the cluster, "kvorum" by default; replicas of different clusters do not talk to
