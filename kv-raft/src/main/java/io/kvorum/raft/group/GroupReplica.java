@@ -243,7 +243,8 @@ public final class GroupReplica {
             remoteCalls,
             pauses,
             host.parts(),
-            parts);
+            parts,
+            health);
     this.statistics = statistics(host);
     NodeListener listener = settings.listener();
     this.callbacks =

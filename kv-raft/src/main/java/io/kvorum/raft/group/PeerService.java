@@ -11,6 +11,7 @@ import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Replies;
 import io.kvorum.raft.call.CompletionCause;
 import io.kvorum.raft.call.Deadline;
+import io.kvorum.raft.health.Health;
 import io.kvorum.raft.member.Greetings;
 import io.kvorum.raft.member.Identities;
 import io.kvorum.raft.parts.NodeParts;
@@ -50,6 +51,7 @@ final class PeerService {
   private final Pauses pauses;
   private final NodeParts parts;
   private final GroupParts groupParts;
+  private final Health health;
 
   PeerService(
       GroupServer server,
@@ -63,7 +65,8 @@ final class PeerService {
       RemoteCalls remoteCalls,
       Pauses pauses,
       NodeParts parts,
-      GroupParts groupParts) {
+      GroupParts groupParts,
+      Health health) {
     this.server = server;
     this.submitter = submitter;
     this.reads = reads;
@@ -76,6 +79,7 @@ final class PeerService {
     this.pauses = pauses;
     this.parts = parts;
     this.groupParts = groupParts;
+    this.health = health;
   }
 
   CompletableFuture<ByteString> answer(ByteString message, Speaker speaker) {
@@ -103,6 +107,8 @@ final class PeerService {
                     ? new PeerAnswer.Digest(known.getAsLong())
                     : new PeerAnswer.Refused(
                         Refusal.UNAVAILABLE, "this part of the log was not applied here"));
+      } else if (request instanceof PeerRequest.AskCondition) {
+        answer = CompletableFuture.completedFuture(health.condition());
       } else if (request instanceof PeerRequest.AskMembers) {
         answer =
             CompletableFuture.completedFuture(

@@ -4,10 +4,13 @@ package io.kvorum.raft.health;
 import io.kvorum.raft.call.Serving;
 import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.observe.HealthAnswer;
+import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.read.AppliedWaiters;
 import io.kvorum.raft.server.Absence;
 import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.submit.DiskReserve;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -73,32 +76,49 @@ public final class Health {
     } else if (serving.isClosing()) {
       return HealthAnswer.no("the replica is closed");
     }
-    Optional<String> leader = server.leader();
-    if (leader.isEmpty()) {
-      return HealthAnswer.no(absence.get().orElse("no leader is known"));
+    reserve.look();
+    return behind().or(this::unfit).map(HealthAnswer::no).orElseGet(() -> HealthAnswer.yes(role()));
+  }
+
+  /** What this replica tells the others of itself. Never blocks. */
+  public PeerAnswer.Condition condition() {
+    Map<String, String> facts = new HashMap<>();
+    behind().ifPresent(why -> facts.put(PeerAnswer.Condition.BEHIND, why));
+    unfit().ifPresent(why -> facts.put(PeerAnswer.Condition.UNFIT, why));
+    return new PeerAnswer.Condition(facts);
+  }
+
+  private Optional<String> behind() {
+    if (server.leader().isEmpty()) {
+      return Optional.of(absence.get().orElse("no leader is known"));
     } else if (server.isElected() && !server.isReadyLeader()) {
-      return HealthAnswer.no("the replica was elected, and is not ready to lead yet");
+      return Optional.of("the replica was elected, and is not ready to lead yet");
     } else if (!server.voters().current().contains(server.self())) {
-      return HealthAnswer.no("the replica is not a member of the group yet: it gets the data");
+      return Optional.of("the replica is not a member of the group yet: it gets the data");
     }
     look();
     if (delay.nanos() > MOST_DELAY_NANOS) {
       long behind = server.highestCommit() - applied.applied().index();
-      return HealthAnswer.no(
+      return Optional.of(
           "the replica is catching up: " + behind + " entries of the log are to be applied");
     }
-    reserve.look();
-    if (reserve.isLow()) {
-      return HealthAnswer.no(
-          "writes are refused: "
-              + reserve.freeBytes()
-              + " bytes are left on the disk, "
-              + reserve.reserveBytes()
-              + " are kept in reserve");
-    }
-    return HealthAnswer.yes(
-        leader.get().equals(server.self())
-            ? "the replica leads"
-            : "the replica follows " + leader.get());
+    return Optional.empty();
+  }
+
+  private Optional<String> unfit() {
+    return reserve.isLow()
+        ? Optional.of(
+            "writes are refused: "
+                + reserve.freeBytes()
+                + " bytes are left on the disk, "
+                + reserve.reserveBytes()
+                + " are kept in reserve")
+        : Optional.empty();
+  }
+
+  private String role() {
+    return server.isElected()
+        ? "the replica leads"
+        : "the replica follows " + server.leader().orElse("the leader");
   }
 }

@@ -4,6 +4,8 @@ package io.kvorum.raft.peer;
 import io.kvorum.api.GroupMember;
 import io.kvorum.fsm.wire.TransactionId;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -80,6 +82,30 @@ public sealed interface PeerAnswer {
             }
           });
       return addresses;
+    }
+  }
+
+  /**
+   * The condition of the answering replica.
+   *
+   * @param facts texts by name. The asker ignores names that it does not know, so a release may add
+   *     some.
+   */
+  record Condition(Map<String, String> facts) implements PeerAnswer {
+
+    /** Why the replica has not caught up; absent when it has. */
+    public static final String BEHIND = "behind";
+
+    /** Why the replica should not lead; absent when it may. */
+    public static final String UNFIT = "unfit";
+
+    public Condition {
+      facts = Map.copyOf(facts);
+    }
+
+    /** The fact of this name. */
+    public Optional<String> fact(String name) {
+      return Optional.ofNullable(facts.get(name));
     }
   }
 

@@ -9,8 +9,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -41,6 +43,7 @@ public final class PeerGrammar {
   private static final byte STORE_PART = 20;
   private static final byte FETCH_PART = 21;
   private static final byte HOLDS_PARTS = 22;
+  private static final byte ASK_CONDITION = 24;
   private static final byte CALL = 32;
   private static final byte APPLIED = 64;
   private static final byte TERM = 65;
@@ -55,6 +58,7 @@ public final class PeerGrammar {
   private static final byte HEARTBEAT_REPLIES = 74;
   private static final byte PART_IS = 80;
   private static final byte PART_STORED = 81;
+  private static final byte CONDITION = 82;
   private static final byte RESULT = 96;
 
   private static final int HEAD_BYTES = 2;
@@ -78,6 +82,8 @@ public final class PeerGrammar {
       return headAndLong(DIGEST, digest.window());
     } else if (request instanceof PeerRequest.AskMembers) {
       return wrap(head(ASK_MEMBERS, 0));
+    } else if (request instanceof PeerRequest.AskCondition) {
+      return wrap(head(ASK_CONDITION, 0));
     } else if (request instanceof PeerRequest.AddMember add) {
       return headAndLong(ADD_MEMBER, add.timeoutMillis())
           .concat(ByteString.copyFromUtf8(add.id() + "=" + add.address()));
@@ -174,6 +180,13 @@ public final class PeerGrammar {
       return wrap(head(PART_IS, 0)).concat(part.content());
     } else if (answer instanceof PeerAnswer.PartStored stored) {
       return wrap(head(PART_STORED, 1).put((byte) (stored.busy() ? 1 : 0)).rewind());
+    } else if (answer instanceof PeerAnswer.Condition condition) {
+      return list(
+          CONDITION,
+          new TreeMap<>(condition.facts())
+              .entrySet().stream()
+                  .map(fact -> ByteString.copyFromUtf8(fact.getKey() + "=" + fact.getValue()))
+                  .toList());
     } else if (answer instanceof PeerAnswer.Done) {
       return wrap(head(DONE, 0));
     } else if (answer instanceof PeerAnswer.Digest digest) {
@@ -251,6 +264,7 @@ public final class PeerGrammar {
       case CLOCK -> new PeerRequest.Clock();
       case DIGEST -> new PeerRequest.Digest(longOf(bytes, bytes.size()));
       case ASK_MEMBERS -> new PeerRequest.AskMembers();
+      case ASK_CONDITION -> new PeerRequest.AskCondition();
       case ADD_MEMBER -> {
         long timeoutMillis = longOf(bytes, HEAD_BYTES + Long.BYTES);
         String[] member = memberOf(textFrom(bytes, HEAD_BYTES + Long.BYTES));
@@ -297,6 +311,7 @@ public final class PeerGrammar {
           new PeerAnswer.Clock(longOf(bytes, bytes.size() - 1), bytes.byteAt(bytes.size() - 1));
       case DIGEST_IS -> new PeerAnswer.Digest(longOf(bytes, bytes.size()));
       case MEMBERS -> MemberLines.read(textFrom(bytes, HEAD_BYTES));
+      case CONDITION -> conditionOf(bytes);
       case PAUSED -> pausedOf(bytes);
       case HEARTBEAT_REPLIES -> new PeerAnswer.Heartbeats(listOf(bytes));
       case PART_IS -> new PeerAnswer.PartIs(bytes.substring(HEAD_BYTES));
@@ -346,6 +361,18 @@ public final class PeerGrammar {
         (flags & BEGAN_WITH_ASKER) != 0,
         (flags & AFTER_REMOVAL) != 0,
         bytes.substring(HEAD_BYTES + Long.BYTES).asReadOnlyByteBuffer().getLong());
+  }
+
+  private static PeerAnswer conditionOf(ByteString bytes) throws IOException {
+    Map<String, String> facts = new TreeMap<>();
+    for (ByteString fact : listOf(bytes)) {
+      String[] nameAndText = textFrom(fact, 0).split("=", 2);
+      if (nameAndText.length != 2) {
+        throw new IOException("a fact that is not written name=text");
+      }
+      facts.put(nameAndText[0], nameAndText[1]);
+    }
+    return new PeerAnswer.Condition(facts);
   }
 
   private static PeerAnswer termOf(ByteString bytes) throws IOException {

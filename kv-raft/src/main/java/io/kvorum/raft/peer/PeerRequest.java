@@ -78,6 +78,12 @@ public sealed interface PeerRequest {
   record AskMembers() implements PeerRequest {}
 
   /**
+   * Have you caught up, and are you fit to lead? Answered from memory with {@link
+   * PeerAnswer.Condition}, by versions 0.1 and 0.2 with {@link Refusal#INVALID}.
+   */
+  record AskCondition() implements PeerRequest {}
+
+  /**
    * You lead: take this replica into the group. Answered with {@link PeerAnswer.Done} when it is a
    * member, or {@link PeerAnswer.Refused}.
    *

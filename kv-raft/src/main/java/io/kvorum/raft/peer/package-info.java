@@ -46,6 +46,7 @@
  *   kind 20  store part  SHA-256(32) length(4) bytes of a part of a large value
  *   kind 21  part?       SHA-256(32) length(4)
  *   kind 22  all parts?  index(8) of the log entry that was applied, upload(8) or 0 for all
+ *   kind 24  condition?  (empty)
  *   kind 32  call        of a program that is no replica, see io.kvorum.raft.remote
  * answer     = version(1) kind(1) body
  *   kind 64  applied     reply
@@ -61,6 +62,7 @@
  *   kind 74  heartbeats  { length(4) reply of Ratis, or nothing }
  *   kind 80  part        bytes, or none: it is not here
  *   kind 81  stored      busy(1)
+ *   kind 82  condition   { length(4) name '=' text(UTF-8) }, see PeerAnswer.Condition
  *   kind 96  result      of a call
  *
  * with a tab between the fields of a line:

@@ -51,6 +51,11 @@ class PeerGrammarTest {
     request(new PeerRequest.Greeting("n2", "5/1/a", false, N1_N2, "h:1"), "0106" + "00" + GREETING);
     request(new PeerRequest.Digest(7), "010b" + "0000000000000007");
     answer(new PeerAnswer.Digest(8), "0148" + "0000000000000008");
+    request(new PeerRequest.AskCondition(), "0118");
+    answer(new PeerAnswer.Condition(Map.of()), "0152");
+    answer(
+        new PeerAnswer.Condition(Map.of("a", "=", "b", "")),
+        "0152" + "00000003613d3d" + "00000002623d");
     request(new PeerRequest.Pause(), "010d");
     request(new PeerRequest.Resume(7, 258), "010e" + "0000000000000007" + "0000000000000102");
     answer(
