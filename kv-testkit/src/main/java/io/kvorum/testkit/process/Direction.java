@@ -9,6 +9,7 @@ final class Direction {
   // guarded by this
   private boolean cut;
   private long delayMillis;
+  private long epoch;
 
   synchronized void cut() {
     cut = true;
@@ -16,6 +17,16 @@ final class Direction {
 
   synchronized void delay(long millis) {
     delayMillis = millis;
+  }
+
+  /** Loses all further bytes of the connections that exist now. */
+  synchronized void silence() {
+    epoch++;
+  }
+
+  /** A connection is silent once this differs from what it was when the connection was made. */
+  synchronized long epoch() {
+    return epoch;
   }
 
   synchronized void heal() {

@@ -53,11 +53,13 @@ final class Relay implements AutoCloseable {
     }
     from.setTcpNoDelay(true);
     to.setTcpNoDelay(true);
-    run("sends", () -> pass(from, to, there));
-    run("answers", () -> pass(to, from, back));
+    long thereEpoch = there.epoch();
+    long backEpoch = back.epoch();
+    run("sends", () -> pass(from, to, there, thereEpoch));
+    run("answers", () -> pass(to, from, back, backEpoch));
   }
 
-  private void pass(Socket from, Socket to, Direction direction)
+  private void pass(Socket from, Socket to, Direction direction, long epoch)
       throws IOException, InterruptedException {
     try {
       InputStream in = from.getInputStream();
@@ -65,19 +67,25 @@ final class Relay implements AutoCloseable {
       byte[] buffer = new byte[BUFFER_BYTES];
       for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
         direction.travel();
-        out.write(buffer, 0, count);
+        if (direction.epoch() == epoch) {
+          out.write(buffer, 0, count);
+        }
       }
     } finally {
       direction.travel(); // so does the news that the connection has ended
-      end(from, to);
+      if (direction.epoch() == epoch) {
+        end(from, to);
+      } else {
+        end(from);
+      }
     }
   }
 
-  private void end(Socket from, Socket to) throws IOException {
-    from.close();
-    to.close();
-    sockets.remove(from);
-    sockets.remove(to);
+  private void end(Socket... ends) throws IOException {
+    for (Socket socket : ends) {
+      socket.close();
+      sockets.remove(socket);
+    }
   }
 
   private interface Task {

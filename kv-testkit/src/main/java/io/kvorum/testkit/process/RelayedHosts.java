@@ -124,6 +124,18 @@ public final class RelayedHosts implements Hosts {
     }
   }
 
+  /**
+   * Lets the connections that this host has now go silent for good, as a firewall that has
+   * forgotten them does: their bytes are lost, and neither end is told. New connections work.
+   * {@link #heal} does not revive the old ones.
+   */
+  public void silence(String id) {
+    for (String other : ids) {
+      direction(id, other).silence();
+      direction(other, id).silence();
+    }
+  }
+
   /** Mends all that was cut or slowed. */
   public void heal() {
     directions.values().forEach(Direction::heal);

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.powerloss;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A library for LD_PRELOAD, compiled from a resource of this package by the machine's C compiler.
+ *
+ * @param file null if this machine cannot make the library
+ * @param reason why it cannot, as a sentence for the user
+ */
+record PreloadedLibrary(@Nullable Path file, String reason) {
+
+  private static final long COMPILE_SECONDS = 60;
+
+  /** Compiles {@code name.c}. The library is deleted when the JVM ends. */
+  static PreloadedLibrary of(String name) {
+    try {
+      return compile(name);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  Optional<String> unavailableReason() {
+    return file == null ? Optional.of(reason) : Optional.empty();
+  }
+
+  /** The file, or an IllegalStateException with the reason. */
+  Path require() {
+    if (file == null) {
+      throw new IllegalStateException(reason);
+    }
+    return file;
+  }
+
+  private static PreloadedLibrary compile(String name) throws IOException {
+    String system = System.getProperty("os.name", "");
+    if (!system.toLowerCase(Locale.ROOT).contains("linux")) {
+      return new PreloadedLibrary(
+          null, "calls to the disk are intercepted on Linux only, not " + system);
+    }
+    String compiler = compiler().orElse(null);
+    if (compiler == null) {
+      return new PreloadedLibrary(
+          null, "no C compiler (cc, gcc, clang) on the PATH; install gcc and libc6-dev");
+    }
+    Path folder = Files.createTempDirectory("kvorum-" + name);
+    Path source = folder.resolve(name + ".c");
+    Path library = folder.resolve(name + ".so");
+    Path output = folder.resolve("compiler.txt");
+    for (Path file : List.of(folder, source, library, output)) {
+      file.toFile().deleteOnExit(); // in reverse order: the folder last
+    }
+    try (InputStream in = PreloadedLibrary.class.getResourceAsStream(name + ".c")) {
+      if (in == null) {
+        throw new IOException(name + ".c is missing from the jar");
+      }
+      Files.copy(in, source);
+    }
+    Process process =
+        new ProcessBuilder(
+                compiler,
+                "-O2",
+                "-shared",
+                "-fPIC",
+                "-o",
+                library.toString(),
+                source.toString(),
+                "-ldl",
+                "-lpthread")
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    await(process, compiler);
+    if (process.exitValue() != 0) {
+      return new PreloadedLibrary(
+          null,
+          compiler
+              + " cannot compile "
+              + name
+              + ".c (are the headers of libc6-dev installed?):\n"
+              + Files.readString(output));
+    }
+    return new PreloadedLibrary(library, "");
+  }
+
+  private static void await(Process process, String compiler) throws IOException {
+    try {
+      if (!process.waitFor(COMPILE_SECONDS, TimeUnit.SECONDS)) {
+        process.destroyForcibly();
+        throw new IOException(compiler + " did not end within " + COMPILE_SECONDS + " s");
+      }
+    } catch (InterruptedException e) {
+      process.destroyForcibly();
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted while waiting for " + compiler, e);
+    }
+  }
+
+  private static Optional<String> compiler() {
+    String path = Optional.ofNullable(System.getenv("PATH")).orElse("");
+    for (String name : List.of("cc", "gcc", "clang")) {
+      for (String folder : path.split(File.pathSeparator, -1)) {
+        Path file = Path.of(folder, name);
+        if (!folder.isEmpty() && Files.isExecutable(file)) {
+          return Optional.of(file.toString());
+        }
+      }
+    }
+    return Optional.empty();
+  }
+}
