@@ -15,12 +15,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An operator backs a running group up, and makes a new one of it. */
 @Timeout(120)
+@Tag("slow")
 class BackupCommandsTest {
 
   @TempDir Path folder;

@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the commands read in the directory of a replica that was not closed. */
 @Timeout(120)
+@Tag("slow")
 final class CrashedReplicaTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

@@ -13,12 +13,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is exported comes back as it was. */
 @Timeout(120)
+@Tag("slow")
 class TransferTest {
 
   private static final byte[] ANY = {0, (byte) 0xFF, '\n', '"', 27};

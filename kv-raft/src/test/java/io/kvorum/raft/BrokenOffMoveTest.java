@@ -23,6 +23,7 @@ import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and what the lost one has left in a message does no harm.
  */
 @Timeout(120)
+@Tag("slow")
 class BrokenOffMoveTest {
 
   private static final Duration BOUND = Duration.ofSeconds(20);

@@ -23,12 +23,14 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Values that transactions give to more keys, large ones without reading them. */
 @Timeout(120)
+@Tag("slow")
 class CopiedValuesTest {
 
   private static final byte[] SHORT = bytes("short");

@@ -12,12 +12,14 @@ import io.kvorum.fsm.interpret.FeatureLevel;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Less space than the reserve, as an injected reading tells it. */
 @Timeout(60)
+@Tag("slow")
 class DiskReserveTest {
 
   private static final long RESERVE = 1000;

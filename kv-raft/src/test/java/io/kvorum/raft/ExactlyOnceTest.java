@@ -21,12 +21,14 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Lost answers, on one replica, and what the caller and outcomeOf say of them. */
 @Timeout(60)
+@Tag("slow")
 class ExactlyOnceTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

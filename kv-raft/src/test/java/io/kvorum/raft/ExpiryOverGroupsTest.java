@@ -11,6 +11,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the value has expired.
  */
 @Timeout(120)
+@Tag("slow")
 class ExpiryOverGroupsTest {
 
   private static final int TIMES = 15;

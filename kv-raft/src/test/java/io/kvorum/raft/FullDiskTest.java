@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * the child JVM's own and vanishes with it. Needs root; skipped, in one line, elsewhere.
  */
 @Timeout(240)
+@Tag("slow")
 class FullDiskTest {
 
   private static final int DISK_MEGABYTES = 256;

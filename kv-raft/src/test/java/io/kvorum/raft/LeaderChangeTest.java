@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * applied here, so these tests also show that whoever waits says so.
  */
 @Timeout(120)
+@Tag("slow")
 class LeaderChangeTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

@@ -19,12 +19,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bodies that run for longer than old versions are kept, and reads that are interrupted. */
 @Timeout(60)
+@Tag("slow")
 class LongTransactionsTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

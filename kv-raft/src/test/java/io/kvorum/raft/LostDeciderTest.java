@@ -19,12 +19,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nobody answers for a group that decides a transaction. */
 @Timeout(120)
+@Tag("slow")
 class LostDeciderTest {
 
   private static final Duration BOUND = Duration.ofSeconds(30);

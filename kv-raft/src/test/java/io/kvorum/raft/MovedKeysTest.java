@@ -43,12 +43,14 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Keys that go from one group to another, and everything that must not notice. */
 @Timeout(120)
+@Tag("slow")
 class MovedKeysTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -28,12 +28,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A group has joined the store, and a node does not know that yet. */
 @Timeout(120)
+@Tag("slow")
 class OldCatalogTest {
 
   private static final Duration BOUND = Duration.ofSeconds(20);

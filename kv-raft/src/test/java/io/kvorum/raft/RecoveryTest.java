@@ -16,12 +16,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two of three replicas are lost for good. */
 @Timeout(120)
+@Tag("slow")
 class RecoveryTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

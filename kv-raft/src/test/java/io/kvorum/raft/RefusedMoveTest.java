@@ -28,6 +28,7 @@ import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Keys are on the way from group a to group b, which takes nothing any more from some step on. */
 @Timeout(120)
+@Tag("slow")
 final class RefusedMoveTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -12,12 +12,14 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.StateReads;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A split within one group. */
 @Timeout(120)
+@Tag("slow")
 class SplitRangeTest {
 
   private static final Duration BOUND = Duration.ofSeconds(20);

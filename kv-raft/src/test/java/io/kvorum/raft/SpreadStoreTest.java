@@ -32,12 +32,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a store over two groups promises beyond what one group does. */
 @Timeout(120)
+@Tag("slow")
 class SpreadStoreTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -17,12 +17,14 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The time of the log beside a host's clock that is wrong. */
 @Timeout(120)
+@Tag("slow")
 class WrongClockTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

@@ -27,8 +27,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 
 /** Long histories against the store in memory. */
+@Tag("slow")
 class DeepHistoriesTest {
 
   private static final StoreOptions OPTIONS =

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The index and the filter of a table file stand in pieces, which are read when they are needed.
  */
 @Timeout(120)
+@Tag("slow")
 class LargeIndexTest {
 
   private static final int KEYS = 12_000;

@@ -22,12 +22,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup becomes a new group, and a damaged one becomes nothing. */
 @Timeout(180)
+@Tag("slow")
 class BackupTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

@@ -23,6 +23,7 @@ import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -40,12 +41,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of several groups show one moment of all, in the middle of transactions over them. */
 @Timeout(180)
+@Tag("slow")
 class GroupsBackupTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -54,7 +57,7 @@ class GroupsBackupTest {
   private static final int MOMENTS = 12;
 
   @TempDir Path folder;
-  private final long seed = Long.getLong("kvorum.seed", System.nanoTime());
+  private final long seed = Seeds.of(GroupsBackupTest.class);
   private Path backups = Path.of("");
 
   @BeforeEach

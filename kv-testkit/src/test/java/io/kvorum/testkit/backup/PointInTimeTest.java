@@ -22,6 +22,7 @@ import io.kvorum.raft.backup.Restore;
 import io.kvorum.raft.parts.PartStore;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,19 +37,21 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is restored to a timestamp is the state of that timestamp, by a recorded history. */
 @Timeout(600)
+@Tag("slow")
 class PointInTimeTest {
 
   private static final int RESTORES = Integer.getInteger("kvorum.effort", 1) > 1 ? 100 : 6;
   private static final Duration SELDOM = Duration.ofDays(1);
 
   @TempDir Path folder;
-  private final long seed = Long.getLong("kvorum.seed", System.nanoTime());
+  private final long seed = Seeds.of(PointInTimeTest.class);
   private final Random random = new Random(seed);
 
   /** The content after each commit, by its timestamp. */

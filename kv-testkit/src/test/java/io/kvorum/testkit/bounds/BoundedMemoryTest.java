@@ -3,7 +3,6 @@ package io.kvorum.testkit.bounds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.OneDayInThree;
 import io.kvorum.testkit.bounds.BoundedMemoryChild.Load;
 import io.kvorum.testkit.powerloss.ChildJvm;
 import java.nio.file.Path;
@@ -25,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * cursor walks over everything. At night each of the four loads also comes alone, and the controls
  * run: they keep what passes, beside the same replicas in the same heap, and it must not fit.
  */
-@OneDayInThree(2)
+@Tag("slow")
 final class BoundedMemoryTest {
 
   private static final int HEAP_MEBIBYTES = 144;

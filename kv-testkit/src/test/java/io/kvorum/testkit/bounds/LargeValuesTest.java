@@ -3,12 +3,12 @@ package io.kvorum.testkit.bounds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.OneDayInThree;
 import io.kvorum.testkit.powerloss.ChildJvm;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that all live in it. With more effort each value has a GiB. The control keeps the values as
  * arrays, in the same heap and beside the same replicas: they must not fit.
  */
-@OneDayInThree(1)
+@Tag("slow")
 final class LargeValuesTest {
 
   private static final boolean DEEPER = Integer.getInteger("kvorum.effort", 1) > 1;

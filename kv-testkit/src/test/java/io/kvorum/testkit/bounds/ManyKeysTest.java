@@ -3,12 +3,12 @@ package io.kvorum.testkit.bounds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.OneDayInThree;
 import io.kvorum.testkit.powerloss.ChildJvm;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * several times as large as the heap. With more effort the store has ten million keys. The control
  * reads the store as one list, which must not fit.
  */
-@OneDayInThree(0)
+@Tag("slow")
 final class ManyKeysTest {
 
   private static final boolean DEEPER = Integer.getInteger("kvorum.effort", 1) > 1;

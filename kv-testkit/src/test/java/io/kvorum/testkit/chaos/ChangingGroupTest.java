@@ -3,7 +3,6 @@ package io.kvorum.testkit.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.OneDayInThree;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * leader is killed.
  */
 @Timeout(900)
+@Tag("slow")
 class ChangingGroupTest {
 
   private static final int LEADER = -1;
@@ -27,13 +27,11 @@ class ChangingGroupTest {
   Path folder;
 
   @Test
-  @OneDayInThree(0)
   void oneReplicaBecomesTwo() {
     check(1, add());
   }
 
   @Test
-  @OneDayInThree(1)
   void aDeadReplicaIsReplaced() {
     check(3, new Step(Fault.REPLACE, LEADER, 400, false));
   }

@@ -3,6 +3,7 @@ package io.kvorum.testkit.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.testkit.Seeds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -23,8 +24,7 @@ class FaultyGroupTest {
 
   @Test
   void historiesUnderFaultsAreThoseOfOneStore() {
-    long seed = Long.getLong("kvorum.seed", System.nanoTime());
-    System.out.println("seed " + seed + " (-Dkvorum.seed gives it back)");
+    long seed = Seeds.of(FaultyGroupTest.class);
     Duration time = Duration.ofSeconds(8L * EFFORT);
     // javadoc: Chaos
     Set<Fault> faults = EnumSet.allOf(Fault.class);

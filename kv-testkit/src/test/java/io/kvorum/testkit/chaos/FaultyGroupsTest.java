@@ -4,7 +4,7 @@ package io.kvorum.testkit.chaos;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.testkit.OneDayInThree;
+import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.process.Hosts;
 import io.kvorum.testkit.process.NamespaceHosts;
 import io.kvorum.testkit.process.ProcessCluster;
@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and cut off, and keys move from group to group.
  */
 @Timeout(1800)
+@Tag("slow")
 class FaultyGroupsTest {
 
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
@@ -60,7 +62,6 @@ class FaultyGroupsTest {
 
   /** What was sent to a node that is cut off is lost. */
   @Test
-  @OneDayInThree(0)
   void historiesUnderPartitionsAreThoseOfOneStore() throws Exception {
     Optional<String> reason = NamespaceHosts.unavailable();
     reason.ifPresent(why -> System.out.println("partitions are not tested: " + why));
@@ -84,7 +85,6 @@ class FaultyGroupsTest {
 
   /** The control: writes that are checked against old routes. */
   @Test
-  @OneDayInThree(1)
   void aGroupThatKeepsMovedKeysIsFound() {
     Hosts hosts = Hosts.loopback(3);
     assertThatThrownBy(
@@ -98,7 +98,6 @@ class FaultyGroupsTest {
 
   private void judge(long seed, Class<?> program, Hosts hosts, Faults faults)
       throws InterruptedException {
-    System.out.println("seed " + seed + " (-Dkvorum.seed gives it back)");
     Path own = folder.resolve("nodes");
     try (ProcessCluster cluster =
             ProcessCluster.start(own, hosts, 3, program.getName(), Chaos.SETTINGS);
@@ -111,6 +110,6 @@ class FaultyGroupsTest {
   }
 
   private static long seed() {
-    return Long.getLong("kvorum.seed", System.nanoTime());
+    return Seeds.of(FaultyGroupsTest.class);
   }
 }

@@ -4,7 +4,7 @@ package io.kvorum.testkit.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kvorum.testkit.OneDayInThree;
+import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.history.HistoryChecker;
 import io.kvorum.testkit.history.Verdict;
 import io.kvorum.testkit.process.NamespaceHosts;
@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * FaultyGroupTest} holds it back. Nobody is paused here, so leases hold and are read by too.
  */
 @Timeout(900)
-@OneDayInThree(2)
+@Tag("slow")
 class PartitionedGroupTest {
 
   private static final int FAULTS = 5 * Integer.getInteger("kvorum.effort", 1);
@@ -44,8 +45,7 @@ class PartitionedGroupTest {
 
   @Test
   void historiesUnderPartitionsAreThoseOfOneStore() throws Exception {
-    long seed = Long.getLong("kvorum.seed", System.nanoTime());
-    System.out.println("seed " + seed + " (-Dkvorum.seed gives it back)");
+    long seed = Seeds.of(PartitionedGroupTest.class);
     Random random = new Random(seed);
     String program = ChaosReplica.class.getName();
     NamespaceHosts hosts = NamespaceHosts.create(3);

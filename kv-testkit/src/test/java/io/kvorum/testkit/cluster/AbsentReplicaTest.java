@@ -18,12 +18,14 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replica that was away for so long that the log of the others no longer reaches it. */
 @Timeout(300)
+@Tag("slow")
 class AbsentReplicaTest {
 
   @TempDir Path folder;

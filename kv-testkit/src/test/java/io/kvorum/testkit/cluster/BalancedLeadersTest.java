@@ -12,12 +12,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Four groups on three nodes, the first group among them, and all are led by one node. */
 @Timeout(180)
+@Tag("slow")
 final class BalancedLeadersTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

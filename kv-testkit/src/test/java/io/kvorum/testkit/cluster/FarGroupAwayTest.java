@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** All members of a group are away, and other nodes want to use it: each call ends in its time. */
 @Timeout(120)
+@Tag("slow")
 final class FarGroupAwayTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(1);

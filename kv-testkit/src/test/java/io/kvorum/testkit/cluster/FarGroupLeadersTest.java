@@ -25,12 +25,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A group lives on three nodes. A fourth one uses it while its leader changes. */
 @Timeout(180)
+@Tag("slow")
 final class FarGroupLeadersTest {
 
   private static final String GROUP = "far";

@@ -12,6 +12,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * group must not begin without that member, whose longer log would win the next election.
  */
 @Timeout(180)
+@Tag("slow")
 final class GroupMadeAgainTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -26,12 +26,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A further group takes replicas in and lets them go, as the first group of its nodes does. */
 @Timeout(180)
+@Tag("slow")
 final class GroupMembersTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -23,12 +23,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that host several groups. */
 @Timeout(120)
+@Tag("slow")
 final class GroupsTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

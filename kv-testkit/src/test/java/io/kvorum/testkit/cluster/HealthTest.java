@@ -10,12 +10,14 @@ import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a replica says of itself and of the others while they come and go. */
 @Timeout(120)
+@Tag("slow")
 class HealthTest {
 
   private static final byte[] KEY = "key".getBytes(UTF_8);

@@ -12,12 +12,14 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node has used a group of other nodes, and now gets a replica of it. */
 @Timeout(120)
+@Tag("slow")
 final class JoinedGroupTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -32,12 +32,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Values that are written as streams, while replicas come and go, and what is left of them. */
 @Timeout(180)
+@Tag("slow")
 final class LargeValueTest {
 
   private static final int MIB = 1024 * 1024;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * die or dawdle, and then write as if nothing had happened.
  */
 @Timeout(900)
+@Tag("slow")
 class LockHandoverTest {
 
   @TempDir Path folder;

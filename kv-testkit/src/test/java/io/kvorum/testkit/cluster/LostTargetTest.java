@@ -20,6 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * without. The groups are a on n1, b on n3, and c on n2; b is the one that gets the keys.
  */
 @Timeout(180)
+@Tag("slow")
 final class LostTargetTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

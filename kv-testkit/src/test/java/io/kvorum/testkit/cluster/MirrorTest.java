@@ -18,12 +18,14 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Mirrors while replicas come and go and the store forgets its history. */
 @Timeout(180)
+@Tag("slow")
 class MirrorTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -31,12 +31,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The bytes of large values lie beside the log, on each replica, and find their way there. */
 @Timeout(180)
+@Tag("slow")
 final class PartedValueTest {
 
   private static final int MIB = 1024 * 1024;

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.testkit.OneDayInThree;
 import io.kvorum.testkit.process.NamespaceHosts;
 import io.kvorum.testkit.process.ProcessCluster;
 import java.nio.file.Path;
@@ -18,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A leader that the others cannot hear, and that does not know it yet. */
 @Timeout(180)
-@OneDayInThree(0)
+@Tag("slow")
 class PartitionTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

@@ -21,12 +21,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What expires goes by itself: nobody writes after it. */
 @Timeout(120)
+@Tag("slow")
 class QuietExpiryTest {
 
   private static final byte[] KEY = "lock".getBytes(UTF_8);

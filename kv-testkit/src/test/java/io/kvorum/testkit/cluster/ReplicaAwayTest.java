@@ -14,7 +14,6 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
-import io.kvorum.testkit.OneDayInThree;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /** Three replicas of which one is away: what the others can do, and what they say of it. */
 @Timeout(180)
+@Tag("slow")
 class ReplicaAwayTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);
@@ -98,7 +98,6 @@ class ReplicaAwayTest {
   }
 
   @Test
-  @OneDayInThree(1)
   void theLogSaysOnceWhoIsMissingAndWhenItIsOver() throws Exception {
     ListAppender<ILoggingEvent> ours = new ListAppender<>();
     Logger logger = (Logger) LoggerFactory.getLogger("io.kvorum.raft.group.Presence");

@@ -19,12 +19,14 @@ import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Old versions go by themselves, on every replica, and an idle group stays idle. */
 @Timeout(180)
+@Tag("slow")
 class RetentionTest {
 
   private static final long MILLI = 1L << 16;

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * group that lives on it alone, by its own copy of the routes.
  */
 @Timeout(120)
+@Tag("slow")
 final class RoutesAloneTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -14,6 +14,7 @@ import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.PlantedCommands;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.history.AppendHistory;
 import io.kvorum.testkit.history.ListClient;
 import io.kvorum.testkit.history.StoredLists;
@@ -30,12 +31,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions and reads over several groups, judged as those of one store. */
 @Timeout(600)
+@Tag("slow")
 class ShardedHistoryTest {
 
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
@@ -199,8 +202,7 @@ class ShardedHistoryTest {
   }
 
   private void run(Meanwhile meanwhile) throws Exception {
-    long seed = Long.getLong("kvorum.seed", System.nanoTime());
-    System.out.println("seed " + seed + " (-Dkvorum.seed gives it back)");
+    long seed = Seeds.of(ShardedHistoryTest.class);
     AtomicInteger starts = new AtomicInteger();
     try (LocalCluster cluster =
         LocalCluster.start(

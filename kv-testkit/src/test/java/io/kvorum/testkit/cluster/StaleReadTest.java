@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.testkit.OneDayInThree;
 import io.kvorum.testkit.history.BasicKv;
 import io.kvorum.testkit.process.ProcessCluster;
 import java.nio.file.Path;
@@ -21,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * SIGSTOP the leader, write 2 through the new one, ask the old one, SIGCONT.
  */
 @Timeout(300)
-@OneDayInThree(1)
+@Tag("slow")
 class StaleReadTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);

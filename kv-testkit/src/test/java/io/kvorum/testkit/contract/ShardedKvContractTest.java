@@ -17,12 +17,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Several groups as one store keep the contract. Borders lie between the keys of each promise. */
 @Timeout(300)
+@Tag("slow")
 class ShardedKvContractTest {
 
   static final List<String> GROUPS = List.of("a", "b", "c");

@@ -4,7 +4,7 @@ package io.kvorum.testkit.crash;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.SyncMode;
-import io.kvorum.testkit.OneDayInThree;
+import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.powerloss.Disk;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -20,10 +21,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  * The promises of {@link StoreCrashTest} and {@link GroupCrashTest} on a real ext4 that is shut
  * down under the process, by the kernel: no model of a file system stands between.
  */
-@OneDayInThree(1)
+@Tag("slow")
 final class DiskCrashTest {
 
-  private static final long SEED = Long.getLong("kvorum.crash.seed", 20_261_123L);
+  private static final long SEED = Seeds.of(DiskCrashTest.class);
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
 
   private static final List<SyncMode> GROUP_MODES =

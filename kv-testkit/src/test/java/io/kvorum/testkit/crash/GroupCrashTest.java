@@ -4,7 +4,7 @@ package io.kvorum.testkit.crash;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.SyncMode;
-import io.kvorum.testkit.DayOfTests;
+import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.powerloss.Survivors;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,28 +15,28 @@ import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The crash matrix of a group of three: in each mode, during each activity, a follower, the leader,
  * or all three lose power. The group starts again by itself, has lost nothing that was
  * acknowledged, its replicas end in one state and their stores are sound.
  *
- * <p>Each day has a mode, and another one for changes of members. Once around the table the victim
- * changes with mode and activity. With more effort all modes are tried, every victim is hit in
- * every cell, and further groups are recorded until that is so.
+ * <p>Once around the table the victim changes with mode and activity. With more effort every victim
+ * is hit in every cell, and further groups are recorded until that is so.
  */
+@Tag("slow")
 final class GroupCrashTest {
 
-  private static final long SEED = Long.getLong("kvorum.crash.seed", 20_261_123L);
+  private static final long SEED = Seeds.of(GroupCrashTest.class);
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
   private static final List<Victim> VICTIMS = List.of(Victim.ALL, Victim.LEADER, Victim.FOLLOWER);
   private static final List<Survivors> SURVIVORS =
       List.of(Survivors.NONE, Survivors.PREFIX, Survivors.PAGES);
   private static final List<SyncMode> MODES = List.of(SyncMode.values());
-  private static final long DAY = DayOfTests.number();
 
   /** Recorded in each mode with more effort, at most. */
   private static final int MOST_GROUPS = 6;
@@ -48,22 +48,9 @@ final class GroupCrashTest {
   /** What both controls change. */
   private static @Nullable GroupRun controlled;
 
-  static List<SyncMode> modes() {
-    return modesFrom(DAY);
-  }
-
-  static List<SyncMode> modesOfMembers() {
-    return modesFrom(DAY + 1);
-  }
-
-  private static List<SyncMode> modesFrom(long turn) {
-    return EFFORT > 1 ? MODES : List.of(MODES.get((int) (turn % MODES.size())));
-  }
-
   @ParameterizedTest
-  @MethodSource("modes")
+  @EnumSource(SyncMode.class)
   void nothingAcknowledgedIsLost(SyncMode mode) throws Exception {
-    System.out.println("kvorum.crash.seed=" + SEED + ", " + mode);
     Random random = new Random(SEED + mode.name().hashCode());
     List<String> wrong = new ArrayList<>();
     try (GroupRun run = GroupRun.record(mode, SEED)) {
@@ -88,9 +75,8 @@ final class GroupCrashTest {
 
   /** A replica leaves the group, comes back to it, and a new one joins, while the others write. */
   @ParameterizedTest
-  @MethodSource("modesOfMembers")
+  @EnumSource(SyncMode.class)
   void nothingAcknowledgedIsLostWhileTheMembersChange(SyncMode mode) throws Exception {
-    System.out.println("kvorum.crash.seed=" + SEED + ", " + mode + ", members");
     Random random = new Random(SEED - mode.name().hashCode());
     List<String> wrong = new ArrayList<>();
     try (GroupRun run = GroupRun.recordMembers(mode, SEED)) {

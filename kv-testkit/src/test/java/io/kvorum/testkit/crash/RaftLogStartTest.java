@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A process is killed before it has fsynced what it wrote to the Raft log, the next one starts, and
  * then the power is lost. Ratis counts as fsynced what it finds at a start.
  */
+@Tag("slow")
 final class RaftLogStartTest {
 
   @TempDir static Path folder;

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.Options;
@@ -21,6 +22,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksIterator;
 
 /** What RocksDB keeps of un-synced writes, and the option on which D3 stands. */
+@Tag("slow")
 final class RocksPrefixTest {
 
   private static final int STATES = 40;

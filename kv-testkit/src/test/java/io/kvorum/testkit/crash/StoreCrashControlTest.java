@@ -4,12 +4,12 @@ package io.kvorum.testkit.crash;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.SyncMode;
-import io.kvorum.testkit.OneDayInThree;
 import io.kvorum.testkit.powerloss.DirectoryModel;
 import io.kvorum.testkit.powerloss.Survivors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * the invariant broken, in every run. In sync mode every applied position is durable, so that two
  * of the wrongs are none.
  */
-@OneDayInThree(2)
+@Tag("slow")
 final class StoreCrashControlTest {
 
   /** It is found much sooner. */

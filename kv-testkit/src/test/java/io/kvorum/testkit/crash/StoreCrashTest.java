@@ -4,6 +4,7 @@ package io.kvorum.testkit.crash;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.SyncMode;
+import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.powerloss.DirectoryModel;
 import io.kvorum.testkit.powerloss.Survivors;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,9 +26,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  *
  * <p>The modes run side by side: they share nothing but the table.
  */
+@Tag("slow")
 final class StoreCrashTest {
 
-  private static final long SEED = Long.getLong("kvorum.crash.seed", 20_261_123L);
+  private static final long SEED = Seeds.of(StoreCrashTest.class);
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
 
   private static final int USUAL_STATES = 48;
@@ -45,7 +48,6 @@ final class StoreCrashTest {
   @EnumSource(SyncMode.class)
   @Execution(ExecutionMode.CONCURRENT)
   void nothingPromisedIsLost(SyncMode mode) throws Exception {
-    System.out.println("kvorum.crash.seed=" + SEED + ", " + mode);
     Random random = new Random(SEED + mode.name().hashCode());
     List<String> wrong = new ArrayList<>();
     try (StoreRun run = StoreRun.record(mode, Wrong.NOTHING, SEED)) {

@@ -3,11 +3,9 @@ package io.kvorum.testkit.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.DayOfTests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,9 +24,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The models in docs/design/tla, with every configuration there. The first line of a configuration
- * says what TLC must find: that it holds, in how many states, or which invariant it violates. Of
- * the models with a fault each day has a third; with more effort all are checked.
+ * says what TLC must find: that it holds, in how many states, or which invariant it violates.
  */
+@Tag("slow")
 final class ModelsTest {
 
   private static final Path MODELS = Path.of("..", "docs", "design", "tla");
@@ -42,9 +40,6 @@ final class ModelsTest {
           "newcomers_longer.cfg",
           "newcomers_wrong_forgets_leaving.cfg");
   private static final int PROCESSES = 2;
-  private static final boolean DEEPER = Integer.getInteger("kvorum.effort", 1) > 1;
-  private static final int DAYS = 3;
-  private static final long DAY = DayOfTests.number();
 
   @TempDir static Path folder;
 
@@ -53,7 +48,7 @@ final class ModelsTest {
 
   @BeforeAll
   static void start() throws IOException {
-    for (String name : configurationsOfTheDay()) {
+    for (String name : configurations()) {
       CHECKS.put(name, threads.submit(() -> ModelCheck.run(MODELS.resolve(name), folder)));
     }
   }
@@ -73,23 +68,12 @@ final class ModelsTest {
     }
   }
 
-  static List<String> configurationsOfTheDay() throws IOException {
-    List<String> chosen = new ArrayList<>();
-    int wrong = 0;
-    for (String name : configurations()) {
-      if (DEEPER || !name.contains("wrong_") || wrong++ % DAYS == DAY % DAYS) {
-        chosen.add(name);
-      }
-    }
-    return chosen;
-  }
-
   static List<String> longConfigurations() {
     return LONG;
   }
 
   @ParameterizedTest
-  @MethodSource("configurationsOfTheDay")
+  @MethodSource("configurations")
   void findsWhatItsFirstLineSays(String name) throws Exception {
     verify(name, CHECKS.get(name).get(5, TimeUnit.MINUTES));
   }

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The settings of a replica name the members that the group had at first. */
 @Timeout(400)
+@Tag("slow")
 class OldSettingsTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

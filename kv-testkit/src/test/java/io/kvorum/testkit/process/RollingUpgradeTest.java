@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
     matches = ".+",
     disabledReason = "-Dkvorum.released names no folder with the jars of version 0.1")
 @Timeout(600)
+@Tag("slow")
 final class RollingUpgradeTest {
 
   static final String RELEASED = "kvorum.released";

@@ -10,12 +10,14 @@ import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A group changes from plain text to TLS while it runs, in two rounds of restarts. */
 @Timeout(120)
+@Tag("slow")
 class ChangeOverTest {
 
   @TempDir Path folder;

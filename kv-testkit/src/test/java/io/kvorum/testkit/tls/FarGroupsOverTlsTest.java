@@ -20,12 +20,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each node has an address and a certificate of its own. */
 @Timeout(120)
+@Tag("slow")
 final class FarGroupsOverTlsTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

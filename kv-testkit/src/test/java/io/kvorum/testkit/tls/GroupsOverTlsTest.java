@@ -10,12 +10,14 @@ import io.kvorum.raft.TlsOptions;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A further group shares the port of its nodes, and with it their certificates. */
 @Timeout(120)
+@Tag("slow")
 final class GroupsOverTlsTest {
 
   private static final byte[] KEY = "key".getBytes(UTF_8);

@@ -13,12 +13,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A leader is replaced, and one that was away for long gets a copy, over TLS. */
 @Timeout(120)
+@Tag("slow")
 class LostReplicasOverTlsTest {
 
   private static final int MEBIBYTE = 1 << 20;

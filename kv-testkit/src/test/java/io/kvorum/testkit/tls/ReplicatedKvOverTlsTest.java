@@ -7,7 +7,6 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.testkit.LocalCluster;
-import io.kvorum.testkit.OneDayInThree;
 import io.kvorum.testkit.contract.KvPromise;
 import io.kvorum.testkit.contract.ReplicatedKvContract;
 import java.nio.file.Path;
@@ -16,13 +15,14 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract on a group of three whose connections are mutual TLS. */
 @Timeout(180)
-@OneDayInThree(2)
+@Tag("slow")
 class ReplicatedKvOverTlsTest {
 
   @TempDir static Path folder;

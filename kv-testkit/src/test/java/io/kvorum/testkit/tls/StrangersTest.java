@@ -36,12 +36,14 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Who is refused at the port of a replica: three of them, each on a host of its own. */
 @Timeout(120)
+@Tag("slow")
 class StrangersTest {
 
   private static final int LONGEST = 1 << 20;
