@@ -115,7 +115,7 @@ class ExactlyOnceTest {
   void anIdleNodeHasNoSessionAndEachWriteIsOneEntry() {
     try (KvNode node = start()) {
       assertThat(node.kv().get(KEY)).isNull();
-      assertThat(route.seen).hasOnlyElementsOfType(Request.RaiseLevel.class);
+      assertThat(route.seen).hasOnlyElementsOfType(Request.BeginHistory.class);
       route.seen.clear();
       Commit first = node.kv().put(KEY, VALUE);
       Commit second = node.kv().put(KEY, VALUE);

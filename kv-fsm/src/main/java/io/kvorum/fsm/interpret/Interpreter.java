@@ -117,15 +117,15 @@ public final class Interpreter {
     long now = Math.max(last + 1, hint);
     try {
       return request instanceof Request.Once once
-          ? sessions.once(once, position, now, () -> carryOut(once.request(), now))
-          : carryOut(request, now);
+          ? sessions.once(once, position, now, () -> carryOut(position, once.request(), now))
+          : carryOut(position, request, now);
     } catch (InvalidArgumentException e) {
       return new Outcome.Invalid(String.valueOf(e.getMessage()));
     }
   }
 
   /** A request without its session. */
-  private Outcome carryOut(Request request, long now) {
+  private Outcome carryOut(LogPosition position, Request request, long now) {
     try {
       if (request instanceof Request.Write write) {
         return write(write, now);
@@ -163,6 +163,8 @@ public final class Interpreter {
         FeatureLevel.raise(batch, raise.level());
         batch.advanceTo(now);
         return new Outcome.Committed(now);
+      } else if (request instanceof Request.BeginHistory begin) {
+        return Lineage.begin(batch, begin, position, now);
       } else if (request instanceof Request.Upload upload) {
         return uploads.add(upload, now);
       } else if (request instanceof Request.UploadParts upload) {

@@ -17,6 +17,7 @@ final class RecordKeys {
   static final byte TOTALS = 'c';
   static final byte LEVEL = 'f';
   static final byte HOLDINGS = 'h';
+  static final byte LINEAGE = 'i';
   static final byte MORE_VERSIONS = 'm';
   static final byte OUTCOMES = 'o';
   static final byte ROUTES = 'r';
@@ -38,6 +39,10 @@ final class RecordKeys {
 
   static byte[] level() {
     return new byte[] {LEVEL};
+  }
+
+  static byte[] lineage() {
+    return new byte[] {LINEAGE};
   }
 
   // ---- locks ---------------------------------------------------------------------------------

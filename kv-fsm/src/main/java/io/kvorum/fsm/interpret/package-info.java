@@ -124,6 +124,9 @@
  * see {@link io.kvorum.fsm.interpret.FeatureLevel}. The effect of a request may differ from one
  * level to the next, never between replicas.
  *
+ * <p><b>Histories.</b> {@code BeginHistory} appends to the {@link io.kvorum.fsm.interpret.Lineage}.
+ * A group reaches level 3 by this request, so from that level on its history has an id.
+ *
  * <p><b>State records</b>, outside of the user's key space:
  *
  * <pre>
@@ -137,6 +140,7 @@
  *   'f'                                -> u8 level                    feature level; absent: 1
  *   'g'                                -> u64 done u64 target next    walk over 'v'
  *   'h'                                -> part*                       holdings; absent: every key
+ *   'i'                                -> history+                    lineage, oldest first
  *   'm' u64 upload                     -> u64                         references to it besides one
  *   'o' u64 session u64 run            -> OutcomesRecordProto         sequences of the run
  *   'p' u64 upload                     -> UploadRecordProto           of parts
@@ -153,6 +157,7 @@
  *   id    := u64 high u64 low
  *   bound := u32 length bytes | u32 -1                                none
  *   part  := u8 state u64 since u64 move bound bound                  state: as they are declared
+ *   history := id u8 isFork u64 term u64 index u64 parentTs u64 beginTs
  *
  *   commit  := varint (commitTs - that of the commit before, or itself) varint changes  change*
  *   change  := varint (length * 4 + kind) key  detail

@@ -21,7 +21,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 public final class Commands {
 
   /** The newest version this build reads, which is the highest feature level that it can do. */
-  public static final int VERSION = 2;
+  public static final int VERSION = 3;
 
   /** What a command says of its version before the leader has looked at its requests. */
   static final int UNSTAMPED = 1;

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,9 @@ public sealed interface Request {
 
   /** From this level on the bytes of large values may be kept beside the log. */
   int PARTS_LEVEL = 2;
+
+  /** From this level on the history of a group has an id. */
+  int HISTORY_LEVEL = 3;
 
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
@@ -441,6 +445,19 @@ public sealed interface Request {
    *     stops here
    */
   record RaiseLevel(int level) implements Request {}
+
+  /**
+   * Begins a history, and raises the feature level to {@link #HISTORY_LEVEL}.
+   *
+   * @param forkAt 0 for the first history of a group, which changes nothing if there is one. For a
+   *     restored or recovered store, the lowest timestamp at which it goes on
+   */
+  record BeginHistory(UUID id, long forkAt) implements Request {
+    @Override
+    public int level() {
+      return HISTORY_LEVEL;
+    }
+  }
 
   /**
    * Within {@link Once}: change nothing, but take the place of that sequence, so that a request

@@ -4,6 +4,7 @@ package io.kvorum.fsm.wire;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.Mutation;
+import io.kvorum.fsm.wire.WireProto.BeginHistoryProto;
 import io.kvorum.fsm.wire.WireProto.DeletePrefixProto;
 import io.kvorum.fsm.wire.WireProto.FinishUploadProto;
 import io.kvorum.fsm.wire.WireProto.HandOverProto;
@@ -22,6 +23,7 @@ import io.kvorum.fsm.wire.WireProto.UploadPartsProto;
 import io.kvorum.fsm.wire.WireProto.UploadProto;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageOrBuilder;
 import org.jspecify.annotations.Nullable;
@@ -120,6 +122,12 @@ final class RequestDecoder {
       case REPLACE_UPLOAD -> toReplace(request.getReplaceUpload());
       case ABORT_UPLOAD -> new Request.AbortUpload(request.getAbortUpload());
       case RAISE_LEVEL -> toRaise(request.getRaiseLevel());
+      case BEGIN_HISTORY -> {
+        BeginHistoryProto begin = request.getBeginHistory();
+        checkKnown(begin, "beginning of a history");
+        yield new Request.BeginHistory(
+            new UUID(begin.getIdHigh(), begin.getIdLow()), begin.getForkAt());
+      }
       case KIND_NOT_SET -> throw new MalformedCommandException("an empty request", null);
     };
   }

@@ -3,6 +3,7 @@ package io.kvorum.fsm.wire;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.fsm.wire.WireProto.BeginHistoryProto;
 import io.kvorum.fsm.wire.WireProto.ClockProto;
 import io.kvorum.fsm.wire.WireProto.DecideProto;
 import io.kvorum.fsm.wire.WireProto.DeletePrefixProto;
@@ -81,6 +82,12 @@ final class RequestEncoder {
       proto.setFence(FenceProto.getDefaultInstance());
     } else if (inner instanceof Request.RaiseLevel raise) {
       proto.setRaiseLevel(raise.level());
+    } else if (inner instanceof Request.BeginHistory begin) {
+      proto.setBeginHistory(
+          BeginHistoryProto.newBuilder()
+              .setIdHigh(begin.id().getMostSignificantBits())
+              .setIdLow(begin.id().getLeastSignificantBits())
+              .setForkAt(begin.forkAt()));
     } else if (!upload(inner, proto)) {
       proto.setSession(session(inner));
     }

@@ -26,6 +26,7 @@
  *                | UploadParts { upload, first, part..., idle_millis }  since version 2
  *                                                           none, and upload 0: a new one
  *                | RaiseLevel { level }                     since version 2
+ *                | BeginHistory { id, fork_at }             since version 3
  *                | Settled { id }                           since version 2
  *                | Decide { id, before }                    since version 2
  *                | Routes { replaced, content }             since version 2
@@ -90,7 +91,8 @@
  *   <li>1, of the release 0.1.
  *   <li>2 adds RaiseLevel, values whose time to live begins with their commit, transactions over
  *       several groups (partners, Settled and Decide), Routes, what hands ranges over, and
- *       UploadParts.
+ *       UploadParts. Of the release 0.2.
+ *   <li>3 adds BeginHistory.
  * </ul>
  */
 @NullMarked

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccSnapshot;
 import io.kvorum.api.MvccStore;
@@ -22,6 +23,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,6 +43,32 @@ final class FeatureLevelTest {
       apply(store, 2, new Request.RaiseLevel(1));
       assertThat(FeatureLevel.of(store)).isEqualTo(2);
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theFirstIdOfAHistoryStaysUntilItIsForked(StoreKind kind) {
+    UUID first = new UUID(1, -1);
+    UUID fork = new UUID(-3, 3);
+    try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
+      assertThat(Lineage.of(store).current()).isEmpty();
+      apply(store, 1, new Request.BeginHistory(first, 0));
+      assertThat(FeatureLevel.of(store)).isEqualTo(Request.HISTORY_LEVEL);
+      apply(store, 2, new Request.BeginHistory(new UUID(2, 2), 0)); // of the next leader
+      apply(store, 3, new Request.BeginHistory(fork, 100));
+
+      Lineage.History forked = new Lineage.History(fork, true, new LogPosition(1, 3), 2, 100);
+      assertThat(Lineage.of(store).histories())
+          .containsExactly(new Lineage.History(first, false, new LogPosition(1, 1), 0, 1), forked);
+      assertThat(store.lastCommitTs()).isEqualTo(100);
+      assertThat(List.of(2L, 3L, 99L, 100L)).filteredOn(forked::leavesOut).containsExactly(3L, 99L);
+    }
+  }
+
+  @Test
+  void aRunningGroupDoesNotForkItsHistory() {
+    Command fork = new Command(0, List.of(new Request.BeginHistory(new UUID(1, 1), 100)));
+    assertThatThrownBy(() -> Proposable.check(fork)).isInstanceOf(InvalidArgumentException.class);
   }
 
   /** A snapshot stream has the level in it, and not the format of the store. */
@@ -84,7 +112,7 @@ final class FeatureLevelTest {
   private static void apply(CheckpointableStore store, long index, Request request) {
     LogPosition position = new LogPosition(1, index);
     try (RaftBatch batch = store.openRaftBatch()) {
-      assertThat(new Interpreter(batch).interpret(position, new Command(0, List.of(request))))
+      assertThat(new Interpreter(batch).interpret(position, Commands.decode(Commands.of(request))))
           .hasSize(1);
       batch.commit(position);
     }

@@ -11,12 +11,8 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.SnapshotFormatException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.PartReads;
-import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Part;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.parts.PartStore;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -24,7 +20,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -88,30 +83,6 @@ public final class Restore {
     new Restore(store, source, moment, true).run();
     fill(store, parts, source, true);
     return new Commit(store.lastCommitTs(), store.appliedPosition());
-  }
-
-  /**
-   * Begins the history that goes on from a restored store. It is later than anything that was in
-   * the folder, also than what was left out; so the next backup there is the newest.
-   *
-   * <p>Transactions over several groups that were under way end. All groups are of one moment: what
-   * was decided before it is committed everywhere, and the rest never was.
-   */
-  public static void goOn(CheckpointableStore store) {
-    List<Request> ends = new ArrayList<>();
-    StateReads.prepared(store).forEach(id -> ends.add(new Request.Abort(id)));
-    StateReads.unsettled(store, Integer.MAX_VALUE).forEach(id -> ends.add(new Request.Settled(id)));
-    ends.add(new Request.Clock(LogTime.ofMillis(System.currentTimeMillis())));
-    LogPosition last = store.appliedPosition();
-    // In the old term the log of the old group may go on in another way.
-    long term = Math.max(last.term() + 1, System.currentTimeMillis() / 1000);
-    try (LogReplay replay = new LogReplay(store, MvccStore.LATEST)) {
-      for (Request end : ends) {
-        last = new LogPosition(term, last.index() + 1);
-        boolean unused = replay.add(new LogReplay.Entry(last, Commands.of(end)));
-      }
-      replay.finish();
-    }
   }
 
   private static void fill(

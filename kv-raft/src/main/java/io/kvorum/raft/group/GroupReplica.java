@@ -61,6 +61,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -347,8 +348,12 @@ public final class GroupReplica {
   }
 
   private CompletableFuture<?> raiseLevel(int to) {
+    Request raise =
+        to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)
+            ? new Request.BeginHistory(UUID.randomUUID(), 0)
+            : new Request.RaiseLevel(to);
     return server.isReadyLeader()
-        ? submitter.submit(Commands.of(new Request.RaiseLevel(to)), Deadline.after(LEVEL_TIMEOUT))
+        ? submitter.submit(Commands.of(raise), Deadline.after(LEVEL_TIMEOUT))
         : CompletableFuture.completedFuture(null);
   }
 

@@ -9,7 +9,6 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
-import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Moment;
 import io.kvorum.raft.backup.Restore;
 import io.kvorum.raft.parts.PartStore;
@@ -22,10 +21,6 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
-import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.server.storage.RaftStorageMetadata;
-import org.apache.ratis.util.SizeInBytes;
 
 /**
  * Makes the data directory of a replica from a backup, before its first start. It is that of a
@@ -132,35 +127,8 @@ public final class RestoredDirectory {
           isOfMany
               ? Restore.fillOneOfAll(store, parts, source, upTo)
               : Restore.fill(store, parts, source, upTo);
-      Restore.goOn(store);
-      beginLog(store, store.appliedPosition().term());
+      HistoryFork.begin(store, root, settings.cluster());
       return last;
-    }
-  }
-
-  private void beginLog(CheckpointableStore store, long term) throws IOException {
-    Path group = DataDirectory.log(root, settings).resolveSibling(".").normalize();
-    Files.createDirectories(group);
-    try (RaftStorage storage =
-        RaftStorage.newBuilder()
-            .setDirectory(group.toFile())
-            .setOption(RaftStorage.StartupOption.RECOVER)
-            .setLogCorruptionPolicy(CorruptionPolicy.getDefault())
-            .setStorageFreeSpaceMin(SizeInBytes.valueOf(0))
-            .build()) {
-      storage.initialize();
-      // No replica of the old group has been in this term, so its log cannot pass for this one's.
-      long above = Math.max(term + 1, System.currentTimeMillis() / 1000);
-      storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(above, null));
-      CheckpointExport.begin(
-          store,
-          storage.getStorageDir().getStateMachineDir().toPath(),
-          storage.getStorageDir().getTmpDir().toPath());
-    }
-    for (Path dir = group;
-        !dir.equals(root.getParent());
-        dir = dir.resolveSibling(".").normalize()) {
-      DurableFiles.sync(dir);
     }
   }
 

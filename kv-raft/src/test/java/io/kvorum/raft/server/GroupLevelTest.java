@@ -97,7 +97,7 @@ final class GroupLevelTest {
     answers("n3", THIS_RELEASE);
     answers("n4", THIS_RELEASE);
     reach(PATIENCE);
-    assertThat(FeatureLevel.of(store)).isEqualTo(2);
+    assertThat(FeatureLevel.of(store)).isEqualTo(FeatureLevel.NEWEST);
   }
 
   @Test
