@@ -8,6 +8,7 @@ import io.kvorum.raft.group.GroupReplica;
 import io.kvorum.raft.host.DataDirectory;
 import io.kvorum.raft.host.GroupSeat;
 import io.kvorum.raft.host.Host;
+import io.kvorum.raft.server.LogClosing;
 import io.kvorum.store.rocks.db.BlockCache;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,7 @@ final class NodeShutdown {
     }
     seat.links().close(); // first: the next one may wait for an answer
     group.endThreads();
+    LogClosing.hasten(seat.server(), host.timer());
     CompletableFuture<?> end = stop.begin();
     boolean hasEnded = Waiting.untilDone(end, SERVER_SECONDS);
     finishCallbacks();
