@@ -20,7 +20,8 @@ import java.util.List;
  */
 
 /**
- * Says what an error of a file system means, in every language of the system.
+ * Says what an error of a file system means: on Linux in every language of the system, elsewhere in
+ * English.
  *
  * <pre>{@code
  * try {
@@ -76,6 +77,9 @@ public final class DiskError {
     List<String> sentences = new ArrayList<>();
     sentences.add("No space left on device");
     sentences.add("Disk quota exceeded");
+    sentences.add("Disc quota exceeded"); // macOS
+    sentences.add("There is not enough space on the disk"); // Windows
+    sentences.add("The disk is full"); // Windows
     if (Files.exists(ALWAYS_FULL) && !Files.isRegularFile(ALWAYS_FULL)) {
       // Not a channel: an interrupt of the thread that happens to ask would close it.
       try (OutputStream device = new FileOutputStream(ALWAYS_FULL.toFile())) {

@@ -42,6 +42,17 @@ class DiskErrorTest {
     assertThat(output).startsWith("full: ");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "There is not enough space on the disk",
+        "The disk is full.",
+        "Disc quota exceeded"
+      })
+  void theSentencesOfWindowsAndMacOsAreKnown(String sentence) {
+    assertThat(DiskError.isFull(new FileSystemException("file", null, sentence))).isTrue();
+  }
+
   @Test
   void anotherErrorIsNoFullDisk() {
     assertThat(DiskError.isFull(new IOException("Input/output error"))).isFalse();

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * process must be turned away before it opens the file. What this class has locked is in a set. Another
  * class loader has a class and a set of its own; but the JVM itself refuses to lock any file twice,
  * whoever asks. So the directory is locked too, shared and only for that refusal: the JVM remembers
- * it until the owner lets go, whatever else is opened and closed on the directory.
+ * it until the owner lets go, whatever else is opened and closed on the directory. Windows needs no
+ * such guard: its locks belong to a handle.
  *
  * The file is not read or written through its channel. An interrupt of the thread would close the
  * channel, and end the lock while its owner still uses the directory.
@@ -58,7 +59,7 @@ public final class DirectoryLock implements AutoCloseable {
     FileLock guard = null;
     RandomAccessFile file = null;
     try {
-      guard = guard(key);
+      guard = Platform.CURRENT.opensDirectories() ? guard(key) : null;
       file = new RandomAccessFile(directory.resolve("LOCK").toFile(), "rw");
       if (file.getChannel().tryLock() == null) {
         throw locked(directory);

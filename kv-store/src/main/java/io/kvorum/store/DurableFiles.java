@@ -57,9 +57,7 @@ public final class DurableFiles {
 
   /** Fsyncs a file's content, or a directory's names. */
   public static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+    Platform.CURRENT.sync(path);
   }
 
   /**
@@ -99,6 +97,16 @@ public final class DurableFiles {
         int unused = channel.write(content);
       }
       channel.force(true);
+    }
+  }
+
+  /** Makes a hard link, not yet durable; false when the file system cannot link the two places. */
+  public static boolean link(Path file, Path link) {
+    try {
+      Files.createLink(link, file);
+      return true;
+    } catch (IOException | UnsupportedOperationException e) {
+      return false;
     }
   }
 

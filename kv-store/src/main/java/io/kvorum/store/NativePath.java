@@ -44,7 +44,7 @@ public final class NativePath {
     if (whole && text.chars().allMatch(c -> c < 0x80)) {
       return text;
     }
-    if (!encoding.equalsIgnoreCase("UTF-8")) {
+    if (!Platform.CURRENT.takesUtf8Paths(encoding)) {
       throw new InvalidArgumentException(
           "the path "
               + path

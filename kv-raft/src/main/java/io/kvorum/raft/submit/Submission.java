@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.call.CompletionCause;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.observe.EntryTimes;
+import io.kvorum.store.Platform;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +62,8 @@ final class Submission implements PendingWrite {
   private final SubmissionState progress = new SubmissionState();
   private final CompletableFuture<Reply> result = new CompletableFuture<>();
   private final AtomicInteger holds = new AtomicInteger(1);
-  private final @Nullable WriteEvent event = WriteEvent.begun();
+  private final @Nullable WriteEvent event =
+      Platform.HAS_FLIGHT_RECORDER ? WriteEvent.begun() : null;
   private final long begun = System.nanoTime();
   private volatile @Nullable ScheduledFuture<?> alarm;
   private @Nullable EntryTimes entry; // of the thread that settles it

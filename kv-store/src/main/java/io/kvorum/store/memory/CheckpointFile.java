@@ -4,6 +4,7 @@ package io.kvorum.store.memory;
 import io.kvorum.api.SnapshotFormatException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.store.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,9 +31,7 @@ final class CheckpointFile {
         ContentStream.write(content, Channels.newOutputStream(file));
         file.force(true);
       }
-      try (FileChannel names = FileChannel.open(dir, StandardOpenOption.READ)) {
-        names.force(true);
-      }
+      DurableFiles.sync(dir);
     } catch (IOException | UncheckedIOException e) {
       throw new StoreFailedException("checkpoint " + dir + " cannot be written", e);
     }

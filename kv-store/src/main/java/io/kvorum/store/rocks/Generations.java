@@ -181,21 +181,12 @@ final class Generations implements AutoCloseable {
     }
     for (Path file : files) {
       Path copy = target.resolve(file.getFileName().toString());
-      if (!file.getFileName().toString().matches(IMMUTABLE_FILES) || !link(file, copy)) {
+      if (!file.getFileName().toString().matches(IMMUTABLE_FILES)
+          || !DurableFiles.link(file, copy)) {
         Files.copy(file, copy);
       }
     }
     StoreDirectory.syncTree(target);
-  }
-
-  /** False when the file system cannot link the two places. */
-  private static boolean link(Path file, Path link) {
-    try {
-      Files.createLink(link, file);
-      return true;
-    } catch (IOException | UnsupportedOperationException e) {
-      return false;
-    }
   }
 
   @Override

@@ -2,6 +2,7 @@
 package io.kvorum.store.rocks;
 
 import io.kvorum.store.DurableFiles;
+import io.kvorum.store.Platform;
 import io.kvorum.store.rocks.db.FailStop;
 import io.kvorum.store.rocks.db.WalTail;
 import java.io.IOException;
@@ -63,7 +64,7 @@ final class ShadowDatabase implements AutoCloseable {
       if (WalTail.isLog(file)) {
         copy(file, twin, WalTail.wholeLength(file));
       } else {
-        Files.createSymbolicLink(twin, file);
+        Platform.CURRENT.alias(file, twin);
       }
     }
   }

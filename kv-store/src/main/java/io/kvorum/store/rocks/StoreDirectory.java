@@ -8,12 +8,10 @@ import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.db.FailStop;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -197,9 +195,7 @@ public final class StoreDirectory implements AutoCloseable {
   static void syncTree(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.toList()) {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-          channel.force(true);
-        }
+        DurableFiles.sync(file);
       }
     }
     DurableFiles.sync(directory);

@@ -4,8 +4,10 @@ package io.kvorum.store.rocks.db;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.store.DurableFiles;
+import io.kvorum.store.Platform;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,8 @@ import org.rocksdb.util.Environment;
  * directory of its own that only this user can write, and deleted as soon as it is loaded: the system
  * keeps the content of a deleted file as long as it is in use. One copy for all processes would save
  * its writing, but a second class loader may not load the same file, and a file that is found where
- * others write must be compared whole before it can be trusted.
+ * others write must be compared whole before it can be trusted. Windows deletes no loaded library, so
+ * there a later process deletes the copy.
  */
 
 /** The native library of RocksDB, which must be loaded before anything else of RocksDB is used. */
@@ -34,6 +37,11 @@ public final class RocksLibrary {
 
   /** RocksDB's own name for the same setting. */
   static final String FOLDER_ENV = "ROCKSDB_SHAREDLIB_DIR";
+
+  private static final String COPY_PREFIX = "kvorum-rocksdb-";
+
+  /** A younger copy may belong to a process that is about to load it. */
+  private static final long LONGEST_LOAD_MILLIS = 10 * 60 * 1000;
 
   private RocksLibrary() {}
 
@@ -61,8 +69,9 @@ public final class RocksLibrary {
               + folder
               + ": "
               + DiskError.reason(e)
-              + "; if the folder cannot be written, or its file system is mounted noexec, name"
-              + " another with -D"
+              + "; "
+              + Platform.CURRENT.libraryAdvice()
+              + ", name another with -D"
               + FOLDER_PROPERTY
               + "=FOLDER",
           e);
@@ -70,11 +79,30 @@ public final class RocksLibrary {
   }
 
   private static void loadCopy(Path folder) throws IOException {
-    Path own = Files.createTempDirectory(folder, "kvorum-rocksdb-");
+    Path own = Files.createTempDirectory(folder, COPY_PREFIX);
     try {
       NativeLibraryLoader.getInstance().loadLibrary(own.toString());
     } finally {
-      DurableFiles.deleteTree(own);
+      if (Platform.CURRENT.deletesLoadedLibraries()) {
+        DurableFiles.deleteTree(own);
+      } else {
+        deleteEarlierCopies(folder);
+      }
+    }
+  }
+
+  /** Deletes the copies of processes that have ended. The system keeps those that are loaded. */
+  private static void deleteEarlierCopies(Path folder) {
+    long before = System.currentTimeMillis() - LONGEST_LOAD_MILLIS;
+    File[] copies = folder.toFile().listFiles((parent, name) -> name.startsWith(COPY_PREFIX));
+    for (File copy : copies == null ? new File[0] : copies) {
+      try {
+        if (copy.lastModified() < before) {
+          DurableFiles.deleteTree(copy.toPath());
+        }
+      } catch (IOException | UncheckedIOException e) {
+        // The copy is in use, or belongs to another user. A later start tries again.
+      }
     }
   }
 

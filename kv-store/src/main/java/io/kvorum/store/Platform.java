@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.store;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/**
+ * The differences between operating systems, and between Java runtimes. No other class of the
+ * library asks where it runs. Internal to Kvorum.
+ */
+public enum Platform {
+  /** Linux, macOS and their relatives. */
+  POSIX,
+  WINDOWS;
+
+  /** The system of this process. */
+  public static final Platform CURRENT = named(System.getProperty("os.name", ""));
+
+  /** Whether the runtime has the optional module {@code jdk.jfr}. */
+  public static final boolean HAS_FLIGHT_RECORDER =
+      ModuleLayer.boot().findModule("jdk.jfr").isPresent();
+
+  static Platform named(String osName) {
+    return osName.startsWith("Windows") ? WINDOWS : POSIX;
+  }
+
+  /** Whether Java can open a directory as a channel, to fsync or to lock it. */
+  boolean opensDirectories() {
+    return this == POSIX;
+  }
+
+  /**
+   * Fsyncs a file or a directory. Windows flushes a file only through a handle that may write, and
+   * leaves the names in a directory to the journal of the file system.
+   */
+  void sync(Path path) throws IOException {
+    if (!opensDirectories() && Files.isDirectory(path)) {
+      return;
+    }
+    var access = this == WINDOWS ? StandardOpenOption.WRITE : StandardOpenOption.READ;
+    try (FileChannel channel = FileChannel.open(path, access)) {
+      channel.force(true);
+    }
+  }
+
+  /**
+   * Makes a file that no longer changes readable under a second name, on any file system. Symbolic
+   * links need a special right on Windows.
+   */
+  public void alias(Path file, Path alias) throws IOException {
+    if (this == POSIX) {
+      Files.createSymbolicLink(alias, file);
+    } else if (!DurableFiles.link(file, alias)) {
+      Files.copy(file, alias);
+    }
+  }
+
+  /**
+   * Whether RocksDB finds a file by its name in UTF-8. Its Windows library converts names to
+   * UTF-16, whatever the code page is. The other libraries hand the bytes to the system.
+   *
+   * @param encoding the encoding of file names in this process
+   */
+  boolean takesUtf8Paths(String encoding) {
+    return this == WINDOWS || encoding.equalsIgnoreCase("UTF-8");
+  }
+
+  /** Whether the file of a native library can be deleted while the library is loaded. */
+  public boolean deletesLoadedLibraries() {
+    return this == POSIX;
+  }
+
+  /** The usual reasons why RocksDB's library does not load from a folder, for an error message. */
+  public String libraryAdvice() {
+    return this == WINDOWS
+        ? "it needs a JDK for x86-64 and the Microsoft Visual C++ Redistributable; if the folder"
+            + " cannot be written"
+        : "if the folder cannot be written, or its file system is mounted noexec";
+  }
+}
