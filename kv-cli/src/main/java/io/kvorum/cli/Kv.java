@@ -44,7 +44,8 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "kv",
     mixinStandardHelpOptions = true,
-    version = "kv 0.1.0-SNAPSHOT",
+    resourceBundle = "io.kvorum.cli.build",
+    version = "kv ${bundle:kvorum.version}",
     description = "An embedded, Raft-replicated, multi-version key-value library.",
     subcommands = {
       DemoCommand.class,
@@ -69,7 +70,7 @@ import picocli.CommandLine.TypeConversionException;
       ShellCommand.class,
       ReplicaCommand.class
     },
-    footer = {"", "kv bench runs the benchmarks; see kv bench --help."})
+    footer = {"", "In a source tree, kv bench runs the benchmarks; see kv bench --help."})
 public final class Kv implements Runnable {
 
   private static final int DONE = 0;
