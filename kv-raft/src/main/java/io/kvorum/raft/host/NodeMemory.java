@@ -16,11 +16,15 @@ import io.kvorum.store.MemoryBudget;
  * store          := what is left, at least what a store needs   the replicated store
  * </pre>
  *
- * <p>The first three follow from limits the user set, so a budget that cannot hold them beside two
- * stores is refused. They are the leader's; a replica that follows has in their place two appends
- * that it has not answered, and what it has appended and not applied, which {@code Backlog} limits.
- * Not in here: what gRPC keeps in direct memory on its way through a socket. That pool belongs to
- * the JVM, not to a replica, and has a bound of its own, {@code -XX:MaxDirectMemorySize}.
+ * <p>A smaller group may grow, so it gets the append buffers of three members, as far as the store
+ * can spare them.
+ *
+ * <p>The first three parts follow from limits the user set, so a budget that cannot hold them
+ * beside two stores is refused. They are the leader's; a replica that follows has in their place
+ * two appends that it has not answered, and what it has appended and not applied, which {@code
+ * Backlog} limits. Not in here: what gRPC keeps in direct memory on its way through a socket. That
+ * pool belongs to the JVM, not to a replica, and has a bound of its own, {@code
+ * -XX:MaxDirectMemorySize}.
  */
 public record NodeMemory(
     long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {
@@ -48,7 +52,9 @@ public record NodeMemory(
     if (store < lowest) {
       throw refused(settings, budget, fixed + cache + local + lowest);
     }
-    return new NodeMemory(settings.maxBytes(), logBuffer, appendBuffers, cache, local, store);
+    long toGrow = Math.max(0, Math.min(2L * entry - appendBuffers, store - lowest));
+    return new NodeMemory(
+        settings.maxBytes(), logBuffer, appendBuffers + toGrow, cache, local, store - toGrow);
   }
 
   private static InvalidArgumentException refused(NodeSettings settings, long budget, long needed) {

@@ -7,6 +7,7 @@ import io.kvorum.raft.member.Greetings;
 import io.kvorum.raft.member.GuardedServices;
 import io.kvorum.raft.member.Identities;
 import io.kvorum.raft.member.PortGuard;
+import io.kvorum.raft.peer.Keepalive;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerEndpoint;
 import io.kvorum.raft.peer.PeerGrammar;
@@ -18,6 +19,7 @@ import io.kvorum.raft.server.Followers;
 import io.kvorum.raft.server.GroupMembers;
 import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.server.Heartbeats;
+import io.kvorum.raft.server.RaftConnections;
 import io.kvorum.raft.server.Roster;
 import io.kvorum.raft.tls.Dialling;
 import io.kvorum.raft.tls.Speaker;
@@ -78,6 +80,10 @@ public final class RaftPort {
       appends.connect(id, server);
     }
 
+    boolean isAlone() {
+      return servers.values().stream().allMatch(server -> server.others().isEmpty());
+    }
+
     void end(RaftGroupId id) {
       admissions.end(id);
       servers.remove(id.getUuid());
@@ -134,7 +140,8 @@ public final class RaftPort {
                 endpoint.addTo(hosted.appends().customize(builder, types).intercept(guard)),
                 RaftSettings.messageBytes(settings)));
     this.properties =
-        new ServerProperties(RaftSettings.of(settings, host.memory(), host.directory().raft()));
+        new ServerProperties(
+            RaftSettings.of(settings, host.memory(), host.directory().raft()), hosted::isAlone);
     this.raft =
         opened.add(
             RaftServer.newBuilder()
@@ -162,6 +169,10 @@ public final class RaftPort {
                 RaftSettings.messageBytes(settings),
                 RaftSettings.linkTimeout(settings)));
     opened.add(heartbeats).start(host.id(), links::ask);
+    host.timer()
+        .every(
+            Keepalive.PERIOD_NANOS,
+            new RaftConnections(services, hosted.servers().values(), followers)::look);
     this.first = seat(server, members, links, admission);
   }
 

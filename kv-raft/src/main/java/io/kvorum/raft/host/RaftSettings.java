@@ -23,7 +23,7 @@ public final class RaftSettings {
   private static final int SNAPSHOT_CHUNK_BYTES = 4 * MIB;
   /* Pairs of a pause, drawn anew between its half and its one and a half, and how often it is. */
   private static final String PAUSES_AFTER_ERRORS = "1ms, 10, 250ms, 2000000000";
-  private static final TimeDuration NEVER = TimeDuration.valueOf(3650, TimeUnit.DAYS);
+  static final TimeDuration NEVER = TimeDuration.valueOf(3650, TimeUnit.DAYS);
   private static final int RECORD_OVERHEAD_BYTES = 64 * 1024;
   private static final int OUTSTANDING_APPENDS = 2;
   private static final Duration SHORTEST_LINK_TIMEOUT = Duration.ofSeconds(30);
@@ -51,21 +51,18 @@ public final class RaftSettings {
     RaftServerConfigKeys.Rpc.setTimeoutMax(raft, time(node.electionMax()));
     // Before the first leader there is nobody whose pause one could mistake: be quick. A replica
     // that comes back into a running group asks for a pre-vote first, so it disturbs nobody.
-    boolean alone = node.members().size() == 1;
-    long divisor = alone ? 40 : 4;
+
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
-        raft, time(node.electionMin().dividedBy(divisor)));
+        raft, time(node.electionMin().dividedBy(4)));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-        raft, time(node.electionMax().dividedBy(divisor)));
+        raft, time(node.electionMax().dividedBy(4)));
     // A replica that is away is looked for again within a second, however long it was away; of a
     // host that answers nothing at all, the connection attempt takes its own time.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(raft, PAUSES_AFTER_ERRORS);
-    // A leader that has lost its majority, or paused for so long, steps down. For the same time it
-    // does not stand again, though often it alone can win: its log is the longest. Who is alone has
-    // nobody to step down for.
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
-        raft, alone ? NEVER : time(node.electionMax()));
-    // A long pause makes the leader step down; it must not close the server.
+    // A leader that has lost its majority steps down. For this time it does not stand again,
+    // though often it alone can win: its log is the longest.
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(raft, time(node.electionMax()));
+    // A long pause must not close the server.
     RaftServerConfigKeys.setCloseThreshold(raft, NEVER);
     // A follower that asks is told the commit index, without a round of heartbeats to all: reads
     // are confirmed by rounds of their own.

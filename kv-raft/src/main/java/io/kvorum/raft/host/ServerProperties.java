@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.host;
 
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,10 +17,27 @@ final class ServerProperties extends RaftProperties {
 
   private static final String THREAD = "-groupManagement";
 
+  private static final double HASTE = 0.1;
+
+  private final RaftProperties first;
+  private final RaftProperties whileAlone = new RaftProperties();
+  private final BooleanSupplier isAlone;
   private volatile @Nullable RaftProperties added;
 
-  ServerProperties(RaftProperties ofServer) {
-    super(ofServer);
+  /**
+   * @param first settings of the first group
+   * @param isAlone whether this node is now the only voter of its groups
+   */
+  ServerProperties(RaftProperties first, BooleanSupplier isAlone) {
+    super(first);
+    this.first = first;
+    this.isAlone = isAlone;
+    // For the server this key means the pause of the JVM after which all leaders step down, lone
+    // ones too. A leader that has missed its majority for so long does that by itself.
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(this, RaftSettings.NEVER);
+    // Ratis reads these for each election. A lone voter waits for no answers.
+    Rpc.setFirstElectionTimeoutMin(whileAlone, Rpc.firstElectionTimeoutMin(first).multiply(HASTE));
+    Rpc.setFirstElectionTimeoutMax(whileAlone, Rpc.firstElectionTimeoutMax(first).multiply(HASTE));
   }
 
   /** Begins to add a group with these settings; null when it is there. */
@@ -26,9 +47,10 @@ final class ServerProperties extends RaftProperties {
 
   @Override
   public @Nullable String getRaw(String name) {
-    RaftProperties ofGroup = added;
-    return ofGroup != null && Thread.currentThread().getName().contains(THREAD)
-        ? ofGroup.getRaw(name)
-        : super.getRaw(name);
+    if (Thread.currentThread().getName().contains(THREAD)) {
+      return Objects.requireNonNullElse(added, first).getRaw(name);
+    }
+    String hasty = whileAlone.getRaw(name);
+    return hasty != null && isAlone.getAsBoolean() ? hasty : super.getRaw(name);
   }
 }

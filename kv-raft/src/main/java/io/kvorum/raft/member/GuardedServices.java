@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -46,6 +49,7 @@ public final class GuardedServices implements GrpcServices {
   // guarded by this
   private final Map<RaftPeerId, String> addresses = new HashMap<>(); // as the log names them
   private final Map<RaftPeerId, String> reached = new HashMap<>(); // to which connections lead
+  private final Map<ManagedChannel, RaftPeerId> dialled = new LinkedHashMap<>();
   private boolean started; // until then the log may name older ones
 
   /**
@@ -160,10 +164,23 @@ public final class GuardedServices implements GrpcServices {
     return reached.getOrDefault(peer.getId(), peer.getAddress());
   }
 
-  /** A connection of its own to a replica. */
-  public ManagedChannel dial(RaftPeer peer, int longestAnswer) {
+  /** A connection of its own to a replica. It is shut down if it dies without a word. */
+  public synchronized ManagedChannel dial(RaftPeer peer, int longestAnswer) {
     String address = address(peer);
-    return PeerLinks.dial(address, longestAnswer, dialling.to(address));
+    ManagedChannel channel = PeerLinks.dial(address, longestAnswer, dialling.to(address));
+    dialled.put(channel, peer.getId());
+    return channel;
+  }
+
+  /** The connections to a replica that {@link #dial} has made and that are open, oldest first. */
+  public synchronized List<ManagedChannel> dialled(RaftPeerId peer) {
+    dialled.keySet().removeIf(ManagedChannel::isShutdown);
+    return dialled.keySet().stream().filter(channel -> peer.equals(dialled.get(channel))).toList();
+  }
+
+  /** A connection that begins as Ratis's next one to a replica would, and takes no messages. */
+  public synchronized ManagedChannel dialForPing(RaftPeerId peer) {
+    return PeerLinks.dial(Objects.requireNonNull(reached.get(peer)), 0, dialling.toAll());
   }
 
   private synchronized void redialAll() {

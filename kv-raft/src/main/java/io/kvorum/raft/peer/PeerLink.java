@@ -65,8 +65,8 @@ final class PeerLink {
    * @param longestMessage of an answer, in bytes
    * @param timeoutMillis after which a request that has no answer ends the connection
    * @param probe a request that every living peer answers at once
-   * @param silenceMillis after which a peer that owes answers is probed, and after which the probe
-   *     ends the connection
+   * @param silenceMillis after which a probe without an answer ends the connection; a peer that
+   *     owes answers is probed after a quarter of it
    */
   PeerLink(
       String peer,
@@ -142,7 +142,7 @@ final class PeerLink {
 
     boolean isSilent() {
       return owed.get() > 0
-          && System.nanoTime() - heardNanos > TimeUnit.MILLISECONDS.toNanos(silenceMillis);
+          && System.nanoTime() - heardNanos > TimeUnit.MILLISECONDS.toNanos(silenceMillis / 4);
     }
 
     void close(Throwable why) {

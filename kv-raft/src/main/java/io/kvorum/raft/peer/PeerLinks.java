@@ -10,6 +10,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -43,7 +44,7 @@ public final class PeerLinks implements AutoCloseable {
   private final long silenceMillis;
 
   /**
-   * Connections that notice within {@value #SILENCE_MILLIS} ms, and as long again, that one has
+   * Connections that notice within {@value #SILENCE_MILLIS} ms, and a quarter of that, that one has
    * died without a word.
    *
    * @param self this replica, which gets no connection
@@ -220,7 +221,10 @@ public final class PeerLinks implements AutoCloseable {
   public void look() {
     dialling.look();
     members.get().forEach(this::follow);
-    links.values().forEach(PeerLink::look);
+    // Also those that only groups without a replica on this node use.
+    Stream.concat(links.values().stream(), shared.values().stream())
+        .distinct()
+        .forEach(PeerLink::look);
   }
 
   private void follow(String peer, String address) {

@@ -27,6 +27,7 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
   private static final int MOST_NEWCOMERS = 256;
   private static final long PATIENCE_MILLIS = 30_000;
   private static final long HANDSHAKE_SECONDS = 10;
+  private static final long KEEPALIVE_SECONDS = 60;
 
   /* More than the network takes in before a call is looked at, which tells whose it is. */
   private static final long BYTES_BEFORE_CALL = 4L << 20;
@@ -55,6 +56,9 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
     Newcomer.Limits limits = new Newcomer.Limits(MOST_NEWCOMERS, bytes, PATIENCE_MILLIS);
     server
         .protocolNegotiator(new PortNegotiator(tls, takesPlainText, limits))
+        // Frees connections whose other end is gone. Clients of gRPC take any number of pings.
+        .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
   }
 
