@@ -2,6 +2,7 @@
 package io.kvorum.cli.data;
 
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvException;
 import io.kvorum.cli.text.JsonEntry;
 import io.kvorum.cli.text.OutputFailedException;
 import io.kvorum.cli.text.StandardOutput;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Spec;
 public final class GetCommand implements Callable<Integer> {
 
   private static final int ABSENT = 1;
+  private static final int UNREADABLE = 2;
 
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
   @Mixin private Forms forms = new Forms();
@@ -58,6 +60,9 @@ public final class GetCommand implements Callable<Integer> {
         terminal.print(Forms.shown(forms.values(), value));
       }
       return 0;
+    } catch (KvException e) {
+      terminal.say(String.valueOf(e.getMessage()));
+      return UNREADABLE;
     }
   }
 

@@ -6,11 +6,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.RoutedRange;
-import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Waiting;
-import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerRequest;
+import io.kvorum.raft.remote.CallEffect;
 import io.kvorum.raft.remote.Parts;
 import io.kvorum.raft.remote.RunningGroup;
 import java.io.IOException;
@@ -18,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** The groups of running nodes as one store, as a program sees them that runs no node. */
 public final class RunningRoutes {
@@ -45,7 +45,7 @@ public final class RunningRoutes {
 
   /** Which group holds which keys, in the order of the keys; none while no routes are defined. */
   public Shown ranges() {
-    Parts.Reader answer = ask(new Parts.Writer().kind(RouteCalls.RANGES));
+    Parts.Reader answer = ask(CallEffect.READS, new Parts.Writer().kind(RouteCalls.RANGES));
     try {
       String underWay = new String(answer.present(), UTF_8);
       List<RoutedRange> ranges = new ArrayList<>();
@@ -69,6 +69,7 @@ public final class RunningRoutes {
   public void move(KeyRange keys, String group) {
     Object unused =
         ask(
+            CallEffect.CHANGES,
             new Parts.Writer()
                 .kind(RouteCalls.MOVE)
                 .number(timeout.toMillis())
@@ -79,28 +80,28 @@ public final class RunningRoutes {
 
   /** See {@link io.kvorum.raft.KvGroups#split}. */
   public void split(byte[] key) {
-    Object unused = ask(new Parts.Writer().kind(RouteCalls.SPLIT).bytes(key));
+    Object unused = ask(CallEffect.CHANGES, new Parts.Writer().kind(RouteCalls.SPLIT).bytes(key));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#balance}. */
   public void balance() {
-    Object unused = ask(new Parts.Writer().kind(RouteCalls.BALANCE).number(timeout.toMillis()));
+    Object unused =
+        ask(
+            CallEffect.CHANGES,
+            new Parts.Writer().kind(RouteCalls.BALANCE).number(timeout.toMillis()));
   }
 
-  private Parts.Reader ask(Parts.Writer call) {
+  private Parts.Reader ask(CallEffect effect, Parts.Writer call) {
     Deadline deadline = Deadline.after(timeout.plus(GRACE));
     return nodes.withOne(
         (address, links) -> {
-          PeerAnswer answer =
+          ByteString result =
               Waiting.until(
                   deadline,
-                  links.ask(address, new PeerRequest.Call(call.message())),
-                  UnavailableException::new);
-          if (!(answer instanceof PeerAnswer.Result result)) {
-            throw new UnavailableException(address + " has refused the call: " + answer, null);
-          }
+                  effect.result(address, links.ask(address, new PeerRequest.Call(call.message()))),
+                  effect::lost);
           try {
-            return Problem.result(result.content());
+            return Problem.result(result);
           } catch (IOException e) {
             throw new KvException("the node has answered what cannot be read", e);
           }

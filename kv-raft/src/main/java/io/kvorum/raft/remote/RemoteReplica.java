@@ -4,7 +4,6 @@ package io.kvorum.raft.remote;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
@@ -16,10 +15,8 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.Backups;
 import io.kvorum.raft.call.CompletionCause;
 import io.kvorum.raft.host.NodeSettings;
-import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerLinks;
 import io.kvorum.raft.peer.PeerRequest;
-import io.kvorum.raft.peer.Refusal;
 import io.kvorum.raft.tls.Dialling;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,8 +31,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running replica as a program sees it that is none, such as the {@code kv} command. All calls
- * throw {@link UnavailableException} when the replica does not answer.
+ * A running replica as a program sees it that is none, such as the {@code kv} command. A call
+ * throws {@link UnavailableException} when the replica does not answer. A write that may have
+ * reached the replica ends with {@link io.kvorum.api.OutcomeUnknownException} instead.
  */
 public final class RemoteReplica implements AutoCloseable {
 
@@ -103,7 +101,9 @@ public final class RemoteReplica implements AutoCloseable {
 
   /** Writes all of it in one commit. */
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
-    return send(CallKind.WRITE.begin().bytes(Commands.write(mutations).toByteArray()))
+    return send(
+            CallEffect.CHANGES,
+            CallKind.WRITE.begin().bytes(Commands.write(mutations).toByteArray()))
         .thenApply(
             answer ->
                 read(
@@ -196,7 +196,8 @@ public final class RemoteReplica implements AutoCloseable {
 
   /* The replica closes it by itself if it does not hear this. */
   void done(long number) {
-    CompletableFuture<ByteString> unused = send(CallKind.DONE.begin().number(number));
+    CompletableFuture<ByteString> unused =
+        send(CallEffect.READS, CallKind.DONE.begin().number(number));
   }
 
   private interface Reading<T> {
@@ -217,33 +218,14 @@ public final class RemoteReplica implements AutoCloseable {
 
   private ByteString ask(Parts.Writer call) {
     try {
-      return send(call).join();
+      return send(CallEffect.READS, call).join();
     } catch (CompletionException e) {
       throw CompletionCause.of(e) instanceof RuntimeException known ? known : e;
     }
   }
 
-  private CompletableFuture<ByteString> send(Parts.Writer call) {
-    return links
-        .ask(address, new PeerRequest.Call(call.message()))
-        .handle(
-            (answer, error) -> {
-              if (answer instanceof PeerAnswer.Result result) {
-                return result.content();
-              }
-              throw answer instanceof PeerAnswer.Refused refused
-                  ? refusal(refused)
-                  : new UnavailableException(
-                      address + " does not answer: " + CompletionCause.of(error).getMessage(),
-                      error);
-            });
-  }
-
-  private RuntimeException refusal(PeerAnswer.Refused refused) {
-    String why = address + ": " + refused.why();
-    return refused.refusal() == Refusal.INVALID
-        ? new InvalidArgumentException(why)
-        : new KvException(why, null);
+  private CompletableFuture<ByteString> send(CallEffect effect, Parts.Writer call) {
+    return effect.result(address, links.ask(address, new PeerRequest.Call(call.message())));
   }
 
   @Override

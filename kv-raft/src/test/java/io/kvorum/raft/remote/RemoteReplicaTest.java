@@ -6,21 +6,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.DiskFullException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.peer.PeerAnswer;
+import io.kvorum.raft.peer.Refusal;
 import io.kvorum.raft.tls.Dialling;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,7 +95,46 @@ class RemoteReplicaTest {
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining(address)
           .hasMessageContaining("refused");
+      assertThatThrownBy(() -> remote.write(List.of(Mutation.delete(LARGE))).join())
+          .as("a write that was never sent")
+          .hasCauseInstanceOf(UnavailableException.class);
     }
+  }
+
+  @Test
+  void aWriteWhoseAnswerIsLostHasAnUnknownOutcome() throws IOException {
+    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        RemoteReplica remote =
+            new RemoteReplica("127.0.0.1:" + server.getLocalPort(), Dialling.PLAIN)) {
+      server.setSoTimeout(30_000);
+      CompletableFuture<Commit> write = remote.write(List.of(Mutation.delete(LARGE)));
+      try (Socket connection = server.accept()) {
+        assertThat(connection.getInputStream().read()).isNotNegative();
+      }
+      assertThatThrownBy(write::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+    }
+  }
+
+  @Test
+  void refusalsKeepTheirTypes() {
+    Map.of(
+            Refusal.OVERLOADED,
+            OverloadedException.class,
+            Refusal.DISK_FULL,
+            DiskFullException.class,
+            Refusal.UNAVAILABLE,
+            UnavailableException.class,
+            Refusal.STOPPED,
+            StoreFailedException.class,
+            Refusal.OUTCOME_UNKNOWN,
+            OutcomeUnknownException.class)
+        .forEach(
+            (refusal, type) -> {
+              CompletableFuture<PeerAnswer> answer =
+                  CompletableFuture.completedFuture(new PeerAnswer.Refused(refusal, "why"));
+              assertThatThrownBy(CallEffect.CHANGES.result("there", answer)::join)
+                  .hasCauseInstanceOf(type);
+            });
   }
 
   private static String addressOf(KvNode node) {
