@@ -11,17 +11,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * The threads on which a node lets deadlines pass and tries again. What runs here must not wait for
  * anything. After {@link #close()} nothing is run any more: whoever closes it settles what is still
- * under way first.
+ * under way first. A task that throws is logged.
  */
 public final class Timer implements AutoCloseable {
 
   private final ScheduledThreadPoolExecutor threads;
   private final boolean isShare;
+  private final TaskFailures failures;
   private volatile boolean closed;
 
   /** Threads named after the node. */
   public Timer(String node) {
     isShare = false;
+    failures = new TaskFailures(node);
     threads =
         new ScheduledThreadPoolExecutor(
             2,
@@ -34,14 +36,15 @@ public final class Timer implements AutoCloseable {
     threads.setRemoveOnCancelPolicy(true);
   }
 
-  private Timer(ScheduledThreadPoolExecutor threads) {
+  private Timer(ScheduledThreadPoolExecutor threads, TaskFailures failures) {
+    this.failures = failures;
     this.isShare = true;
     this.threads = threads;
   }
 
   /** A timer on the same threads that can be closed alone. */
   public Timer share() {
-    return new Timer(threads);
+    return new Timer(threads, failures);
   }
 
   /** Runs a task once the time has passed; null when this timer is closed. */
@@ -50,7 +53,7 @@ public final class Timer implements AutoCloseable {
       return null;
     }
     try {
-      return threads.schedule(isShare ? () -> run(task) : task, nanos, TimeUnit.NANOSECONDS);
+      return threads.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       return null;
     }
@@ -78,8 +81,19 @@ public final class Timer implements AutoCloseable {
   }
 
   private void run(Runnable task) {
+    try {
+      if (!closed) {
+        task.run();
+      }
+    } catch (RuntimeException | Error e) {
+      report(e);
+    }
+  }
+
+  /** Logs a failure of background work, unless this timer is closed: a stop breaks work off. */
+  public void report(Throwable failure) {
     if (!closed) {
-      task.run();
+      failures.report(failure);
     }
   }
 
