@@ -2,7 +2,8 @@
 package io.kvorum.api;
 
 /**
- * The read timestamp lies below the watermark: its versions may be gone.
+ * The read timestamp lies below the watermark: its versions may be gone. Or it belongs to commits
+ * that a restore or a recovery has left out.
  *
  * <pre>{@code
  * try {
@@ -19,15 +20,21 @@ public final class ReadTimestampCompactedException extends KvException {
   private final long oldestReadable;
 
   public ReadTimestampCompactedException(long readTs, long oldestReadable) {
-    super(
+    this(
         "read timestamp "
             + readTs
             + " was compacted; the oldest that can be read is "
-            + oldestReadable);
+            + oldestReadable,
+        oldestReadable);
+  }
+
+  /** With another reason than the watermark. */
+  public ReadTimestampCompactedException(String message, long oldestReadable) {
+    super(message);
     this.oldestReadable = oldestReadable;
   }
 
-  /** The lowest timestamp that can be read now. */
+  /** The lowest timestamp above the refused one that can be read now. */
   public long oldestReadable() {
     return oldestReadable;
   }

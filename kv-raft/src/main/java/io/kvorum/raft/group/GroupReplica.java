@@ -46,6 +46,7 @@ import io.kvorum.raft.parts.PartSpread;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerLinks;
 import io.kvorum.raft.peer.PeerRequest;
+import io.kvorum.raft.read.ForkCheck;
 import io.kvorum.raft.read.ReadIndexes;
 import io.kvorum.raft.read.ReadPoints;
 import io.kvorum.raft.remote.RemoteCalls;
@@ -139,7 +140,9 @@ public final class GroupReplica {
             seat.port()::follow,
             state.clock());
     this.reads = new ReadIndexes(server, links, timer, greetings::knownTerm);
-    this.readPoints = new ReadPoints(reads, state.applied(), timer, serving::refusal);
+    this.readPoints =
+        new ReadPoints(
+            reads, state.applied(), new ForkCheck(state.store()), timer, serving::refusal);
     this.watches =
         new Watches(host.id(), state.store(), state.applied(), timer, state.clock()::millis);
     this.leadership = new Leadership(server, links, reads);

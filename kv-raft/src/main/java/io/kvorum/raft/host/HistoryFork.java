@@ -39,19 +39,34 @@ public final class HistoryFork {
    */
   public static void begin(CheckpointableStore store, Path root, String cluster)
       throws IOException {
+    begin(store, root, cluster, store.lastCommitTs());
+  }
+
+  /**
+   * The same for one of several groups.
+   *
+   * @param momentTs of all groups; a quiet group has left nothing out between its last commit and
+   *     it
+   */
+  static void begin(CheckpointableStore store, Path root, String cluster, long momentTs)
+      throws IOException {
     long now = System.currentTimeMillis();
-    List<Request> requests = new ArrayList<>();
-    requests.add(new Request.BeginHistory(UUID.randomUUID(), LogTime.ofMillis(now)));
-    StateReads.prepared(store).forEach(id -> requests.add(new Request.Abort(id)));
+    Request fork = new Request.BeginHistory(UUID.randomUUID(), LogTime.ofMillis(now));
+    List<List<Request>> entries = new ArrayList<>();
+    entries.add(
+        momentTs > store.lastCommitTs()
+            ? List.of(new Request.Clock(momentTs), fork)
+            : List.of(fork));
+    StateReads.prepared(store).forEach(id -> entries.add(List.of(new Request.Abort(id))));
     StateReads.unsettled(store, Integer.MAX_VALUE)
-        .forEach(id -> requests.add(new Request.Settled(id)));
+        .forEach(id -> entries.add(List.of(new Request.Settled(id))));
     LogPosition last = store.appliedPosition();
     // In the old term the log of the old group may go on in another way.
     long term = Math.max(last.term() + 1, now / 1000);
     try (LogReplay replay = new LogReplay(store, MvccStore.LATEST)) {
-      for (Request request : requests) {
+      for (List<Request> requests : entries) {
         last = new LogPosition(term, last.index() + 1);
-        boolean unused = replay.add(new LogReplay.Entry(last, Commands.of(request)));
+        boolean unused = replay.add(new LogReplay.Entry(last, Commands.of(requests)));
       }
       replay.finish();
     }

@@ -127,7 +127,7 @@ public final class RestoredDirectory {
           isOfMany
               ? Restore.fillOneOfAll(store, parts, source, upTo)
               : Restore.fill(store, parts, source, upTo);
-      HistoryFork.begin(store, root, settings.cluster());
+      HistoryFork.begin(store, root, settings.cluster(), isOfMany ? upTo : last.timestamp());
       return last;
     }
   }

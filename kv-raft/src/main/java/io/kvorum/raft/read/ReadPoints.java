@@ -23,6 +23,7 @@ public final class ReadPoints implements ReadPoint {
 
   private final ReadIndexes indexes;
   private final AppliedWaiters applied;
+  private final ForkCheck forks;
   private final Timer timer;
   private final Supplier<KvException> closed;
   private final Freshness freshness = new Freshness();
@@ -31,9 +32,14 @@ public final class ReadPoints implements ReadPoint {
    * @param closed what a read fails with once the timer is closed
    */
   public ReadPoints(
-      ReadIndexes indexes, AppliedWaiters applied, Timer timer, Supplier<KvException> closed) {
+      ReadIndexes indexes,
+      AppliedWaiters applied,
+      ForkCheck forks,
+      Timer timer,
+      Supplier<KvException> closed) {
     this.indexes = indexes;
     this.applied = applied;
+    this.forks = forks;
     this.timer = timer;
     this.closed = closed;
   }
@@ -44,7 +50,12 @@ public final class ReadPoints implements ReadPoint {
     if (options instanceof ReadOptions.AtLeast atLeast) {
       return committed(atLeast.commitTs(), deadline);
     } else if (options instanceof ReadOptions.At at) {
-      return committed(at.timestamp(), deadline).thenApply(reached -> at.timestamp());
+      return committed(at.timestamp(), deadline)
+          .thenApply(
+              reached -> {
+                forks.check(at.timestamp());
+                return at.timestamp();
+              });
     } else if (options instanceof ReadOptions.Stale stale) {
       return notOlderThan(stale.maxAge(), deadline);
     }

@@ -13,7 +13,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -280,16 +283,38 @@ final class RouteTable {
         .orElse(0);
   }
 
-  /** The groups that may know commits of a range above a timestamp. */
-  List<String> writersAfter(KeyRange range, long ts) {
-    TreeSet<String> found = new TreeSet<>();
-    parts(range).forEach(part -> found.add(part.group()));
-    for (Former former : formers) {
-      if (former.until() > ts && !former.keys().intersection(range).isEmpty()) {
-        found.add(groups.get(former.group()));
-      }
+  /**
+   * The groups that may know commits of a range above a timestamp, each with the timestamp after
+   * which its share begins.
+   *
+   * @throws ReadTimestampCompactedException if one of them is not known any more
+   */
+  SortedMap<String, Long> writersAfter(KeyRange range, long ts) {
+    SortedMap<String, Long> found = new TreeMap<>();
+    if (isUnchangedSince(ts) || range.isEmpty()) {
+      parts(range).forEach(part -> found.put(part.group(), ts));
+      return found;
     }
-    return List.copyOf(found);
+    List<Former> later =
+        formers.stream()
+            .filter(former -> former.until() > ts)
+            .sorted(Comparator.comparingLong(Former::until))
+            .toList();
+    for (KeyRange segment : segments(range)) {
+      long from = ts;
+      for (Former former : later) {
+        if (former.keys().contains(start(segment))) {
+          found.merge(groups.get(former.group()), from, Math::min);
+          from = former.until();
+        }
+      }
+      Held now = heldAt(start(segment));
+      if (now.since() > from) {
+        throw new ReadTimestampCompactedException(ts, now.since());
+      }
+      found.merge(groups.get(now.group()), from, Math::min);
+    }
+    return found;
   }
 
   /**
@@ -466,15 +491,34 @@ final class RouteTable {
         joined.add(new Held(one.start(), one.group(), from));
       }
     }
-    List<Former> readable = new ArrayList<>(formers);
-    readable.add(new Former(done.keys(), done.from(), since));
-    readable.removeIf(former -> former.until() <= oldest.applyAsLong(former.group()));
+    List<Former> before = new ArrayList<>(formers);
+    before.add(new Former(done.keys(), done.from(), since));
+    Routes now = routes(joined, groups);
+    List<Former> readable =
+        before.stream().filter(former -> isNeeded(former, before, now, oldest)).toList();
     String left = wanted.size() > 1 ? problem : ""; // it may be that of another wish
     return new RouteTable(version, first, groups, joined, readable, wanted, null, left, splits);
   }
 
+  /*
+   * Without its entry, calls for the time of a former holder go to a later one, which lacks the
+   * keys of that time. So the entry stays until the later ones refuse that time, too.
+   */
+  private boolean isNeeded(Former former, List<Former> all, Routes now, IntToLongFunction oldest) {
+    IntPredicate answers = group -> oldest.applyAsLong(group) < former.until();
+    return answers.test(former.group())
+        || now.parts(former.keys()).stream()
+            .anyMatch(part -> answers.test(groups.indexOf(part.group())))
+        || all.stream()
+            .anyMatch(
+                next ->
+                    next.until() > former.until()
+                        && answers.test(next.group())
+                        && !next.keys().intersection(former.keys()).isEmpty());
+  }
+
   /** What is left of a range without another one. */
-  private static List<KeyRange> without(KeyRange range, KeyRange other) {
+  static List<KeyRange> without(KeyRange range, KeyRange other) {
     List<KeyRange> rest = new ArrayList<>();
     byte[] start = other.start();
     byte[] end = other.end();

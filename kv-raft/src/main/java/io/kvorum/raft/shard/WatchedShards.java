@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.shard;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.watch.WatchedGroups;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -30,16 +30,25 @@ final class WatchedShards implements WatchedGroups {
   }
 
   @Override
-  public List<CheckpointableStore> after(long ts) {
+  public List<Share> after(long ts) {
     RouteTable table = shards.table();
-    List<Shard> writers = table.writersAfter(range, ts).stream().map(shards::get).toList();
+    List<Shard> writers = new ArrayList<>();
+    List<Share> shares = new ArrayList<>();
+    table
+        .writersAfter(range, ts)
+        .forEach(
+            (group, afterTs) -> {
+              Shard shard = shards.get(group);
+              writers.add(shard);
+              shares.add(new Share(shard.store(), afterTs));
+            });
     stamps = stampsOf(writers); // before the look at what they hold
     boolean isKnown = table.parts(range).stream().allMatch(part -> isHeld(table, part));
     watched = isKnown ? writers : List.of();
     if (!isKnown) {
       Object unused = shards.catalog().newest(Deadline.after(TIMEOUT));
     }
-    return watched.stream().map(Shard::store).toList();
+    return isKnown ? shares : List.of();
   }
 
   /* By the group itself, and for as long as the table says: if not, the table is an old one. */

@@ -9,6 +9,7 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.interpret.RecordedCommit;
+import io.kvorum.raft.read.ForkCheck;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ public final class EventReader implements CommitReader {
   private final CheckpointableStore store;
   private final LongSupplier lastApplied;
   private final WatchedRange range;
+  private final Runnable checkStart;
 
   /** All commits up to here were handed out, or are not of the range. */
   private long position;
@@ -50,6 +52,22 @@ public final class EventReader implements CommitReader {
    */
   EventReader(
       CheckpointableStore store, LongSupplier lastApplied, WatchedRange range, long afterTs) {
+    this(store, lastApplied, range, afterTs, new ForkCheck(store), afterTs);
+  }
+
+  /**
+   * One that reads a part of a longer watch.
+   *
+   * @param startTs where the subscriber has begun
+   */
+  EventReader(
+      CheckpointableStore store,
+      LongSupplier lastApplied,
+      WatchedRange range,
+      long afterTs,
+      ForkCheck forks,
+      long startTs) {
+    this.checkStart = () -> forks.check(startTs);
     this.store = store;
     this.lastApplied = lastApplied;
     this.range = range;
@@ -114,6 +132,7 @@ public final class EventReader implements CommitReader {
     if (position < oldest) {
       throw new ReadTimestampCompactedException(position, oldest);
     }
+    checkStart.run(); // after the page, which may hold the first commits of a fork
     page.addAll(read.commits());
     end = read.isLast() ? applied : -1;
     recordBytes = Math.max(1, read.longest());

@@ -2,8 +2,11 @@
 package io.kvorum.raft.watch;
 
 import io.kvorum.api.Change;
+import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.CommitEvent;
+import io.kvorum.raft.read.ForkCheck;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +33,15 @@ final class MergedReader implements CommitReader {
 
   private final WatchedGroups groups;
   private final WatchedRange range;
+  private final long startTs;
+  private final IdentityHashMap<CheckpointableStore, ForkCheck> forks = new IdentityHashMap<>();
   private List<Source> sources = List.of();
   private long position;
 
   MergedReader(WatchedGroups groups, WatchedRange range, long afterTs) {
     this.groups = groups;
     this.range = range;
+    this.startTs = afterTs;
     this.position = afterTs;
   }
 
@@ -47,11 +53,7 @@ final class MergedReader implements CommitReader {
   @Override
   public @Nullable CommitEvent next(long wanted) {
     if (sources.isEmpty()) {
-      sources =
-          groups.after(position).stream()
-              .map(store -> new EventReader(store, groups::reached, range, position))
-              .map(Source::new)
-              .toList();
+      sources = groups.after(position).stream().map(this::open).toList();
     }
     for (Source source : sources) {
       if (source.next == null) {
@@ -73,6 +75,14 @@ final class MergedReader implements CommitReader {
     }
     position = Math.max(position, known);
     return changes.isEmpty() ? null : new CommitEvent(known, changes);
+  }
+
+  /* A group that took its keys after the start has no say on the start. */
+  private Source open(WatchedGroups.Share share) {
+    ForkCheck check = forks.computeIfAbsent(share.store(), ForkCheck::new);
+    long checked = share.afterTs() == startTs ? startTs : 0;
+    return new Source(
+        new EventReader(share.store(), groups::reached, range, share.afterTs(), check, checked));
   }
 
   /** Whether a group must come further before anything can be handed out. */

@@ -8,11 +8,14 @@ import java.util.concurrent.CompletableFuture;
 /** The groups in which a range is watched. They may change while it is. For one watch. */
 public interface WatchedGroups {
 
+  /** The store of a group, and the timestamp after which it may have commits for the watch. */
+  record Share(CheckpointableStore store, long afterTs) {}
+
   /**
-   * The stores of all groups that may have commits of the range above a timestamp; empty if that
+   * The shares of all groups that may have commits of the range above a timestamp; empty if that
    * cannot be told just now.
    */
-  List<CheckpointableStore> after(long ts);
+  List<Share> after(long ts);
 
   /** Whether the stores that were named last have had all commits of the range until now. */
   boolean areComplete();

@@ -12,8 +12,10 @@ import io.kvorum.api.StoreCorruptException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.IntToLongFunction;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
@@ -68,7 +70,8 @@ final class RouteTableTest {
         for (int key = 0; key < 10; key++) {
           if (part.keys().contains(key(key))) {
             found.add(GROUPS.indexOf(part.group()));
-            assertThat(table.writersAfter(range(key, key + 1), time)).contains(part.group());
+            assertThat(table.writersAfter(range(key, key + 1), time))
+                .containsEntry(part.group(), (long) time);
           }
         }
       }
@@ -88,13 +91,39 @@ final class RouteTableTest {
 
   @Test
   void whatNobodyRemembersIsRefused() {
-    RouteTable moving = FIRST.moving(range(0, 2), 0, 1, "");
+    // As version 0.2 stored it, once the former holder had compacted.
     RouteTable moved =
-        moving.moved(Objects.requireNonNull(moving.piece()), 50, group -> group == 0 ? 60 : 0);
+        new RouteTable(
+            1,
+            FIRST.first(),
+            GROUPS,
+            List.of(new RouteTable.Held(new byte[0], 1, 50)),
+            List.of(),
+            List.of(),
+            null,
+            "",
+            List.of());
+    assertThatThrownBy(() -> moved.writersAfter(range(0, 1), 49))
+        .isInstanceOf(ReadTimestampCompactedException.class);
 
     assertThat(moved.parts(range(0, 1), 50)).hasSize(1);
     assertThatThrownBy(() -> moved.parts(range(0, 1), 49))
         .isInstanceOf(ReadTimestampCompactedException.class);
+  }
+
+  @Test
+  void eachHolderIsAskedForItsOwnTimeOnly() {
+    IntToLongFunction oldest = group -> group == 0 ? 60 : 0; // b and c are quiet
+    RouteTable table =
+        FIRST
+            .moved(new RouteTable.Piece(range(0, 2), 0, 1, 1), 50, oldest)
+            .moved(new RouteTable.Piece(range(0, 2), 1, 2, 2), 70, oldest);
+    assertThat(table.writersAfter(range(0, 1), 40)).isEqualTo(Map.of("a", 40L, "b", 50L, "c", 70L));
+    assertThat(table.parts(range(0, 1), 40))
+        .extracting(RouteTable.Part::group)
+        .containsExactly("a");
+    RouteTable later = table.moved(new RouteTable.Piece(range(8, 9), 2, 0, 3), 90, group -> 80);
+    assertThat(later.formers()).extracting(RouteTable.Former::until).containsExactly(90L);
   }
 
   @Test
