@@ -3,8 +3,11 @@ package io.kvorum.api;
 
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
@@ -12,12 +15,43 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A store whose writes are transactions that look at a guard first. */
-record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
+final class GuardedKv implements ReplicatedKv {
 
   private static final String NO_STREAM =
       "a stream cannot be guarded; write it under a new key, then put the name of that key";
   private static final String NO_PREFIX =
       "deletePrefix cannot be guarded; scan the range and delete its keys in a transaction";
+
+  private final ReplicatedKv kv;
+  private final Guard guard;
+
+  /** A transaction is checked once: a second check would judge the transaction's own writes. */
+  private final Set<Transaction> passed =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+  GuardedKv(ReplicatedKv kv, Guard guard) {
+    this.kv = kv;
+    this.guard = guard;
+  }
+
+  /** Makes the commit of a transaction depend on all guards of a store, if it has any. */
+  static void checkGuards(ReplicatedKv store, Transaction tx) {
+    if (store instanceof GuardedKv guarded && !guarded.passed.contains(tx)) {
+      checkGuards(guarded.kv, tx);
+      guarded.guard.check(tx);
+      guarded.passed.add(tx);
+    }
+  }
+
+  /** The store below all guards. */
+  static ReplicatedKv unguarded(ReplicatedKv store) {
+    return store instanceof GuardedKv guarded ? unguarded(guarded.kv) : store;
+  }
+
+  @Override
+  public boolean owns(Transaction transaction) {
+    return kv.owns(transaction);
+  }
 
   @Override
   public <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
@@ -34,7 +68,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
       Function<Transaction, T> body) {
     Given.notNull(body, "body");
     return tx -> {
-      guard.check(tx);
+      checkGuards(this, tx);
       return body.apply(tx);
     };
   }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +61,8 @@ public final class KvMap<K, V> {
    *
    * @param limit of entries in the copy
    * @throws UnavailableException if it is not complete in time
-   * @throws OverloadedException if there are more entries than the limit
+   * @throws OverloadedException if there are more entries than the limit, or the replica has no
+   *     room for another watch
    */
   public KvMirror<K, V> mirror(int limit, Duration timeout) {
     Given.notNull(timeout, "timeout");
@@ -73,18 +76,37 @@ public final class KvMap<K, V> {
     }
   }
 
+  /** The prefix of all its keys in the store. */
+  public String prefix() {
+    return Codec.utf8().decode(format.prefix());
+  }
+
+  /** The store, for reading. */
   ReplicatedKv kv() {
-    return kv;
+    return GuardedKv.unguarded(kv);
   }
 
   MapFormat<K, V> format() {
     return format;
   }
 
-  /** The map inside a transaction of the same store, beside others. */
+  /**
+   * The map inside a transaction, beside others. A {@link #guardedBy guard} of the map is checked
+   * in that transaction, at the map's first write.
+   *
+   * @throws InvalidArgumentException if the transaction is of another store, see {@link
+   *     ReplicatedKv#owns}
+   */
   public TransactionMap<K, V> in(Transaction transaction) {
     Given.notNull(transaction, "transaction");
-    return new TransactionMap<>(format, transaction);
+    if (!kv.owns(transaction)) {
+      throw new InvalidArgumentException(
+          "the keys \""
+              + prefix()
+              + "\" belong to another store than the transaction; make maps, leases and"
+              + " transactions from the same group, or all from sharded()");
+    }
+    return new TransactionMap<>(kv, format, transaction);
   }
 
   /** The newest value, linearizable; null when there is none. */
@@ -115,12 +137,16 @@ public final class KvMap<K, V> {
   public Map<K, V> getAll(Collection<? extends K> keys) {
     Given.notNull(keys, "keys");
     List<byte[]> stored = new ArrayList<>(keys.size());
+    Map<ByteBuffer, K> asked = new HashMap<>(); // the caller's own keys: an array equals no copy
     for (K key : keys) {
-      stored.add(format.key(key));
+      byte[] bytes = format.key(key);
+      stored.add(bytes);
+      asked.putIfAbsent(ByteBuffer.wrap(bytes), key);
     }
     Map<K, V> found = new LinkedHashMap<>();
     for (KeyValue entry : kv.getAll(stored)) {
-      found.put(format.toKey(entry.key()), format.toValue(entry.key(), entry.value()));
+      found.put(
+          asked.get(ByteBuffer.wrap(entry.key())), format.toValue(entry.key(), entry.value()));
     }
     return found;
   }
@@ -135,7 +161,10 @@ public final class KvMap<K, V> {
     return kv.put(format.key(key), format.value(value), timeToLive);
   }
 
-  /** Writes all these values as one commit: all or none, visible together. */
+  /**
+   * Writes all these values as one commit: all or none, visible together. There must be at least
+   * one.
+   */
   public Commit putAll(Map<? extends K, ? extends V> entries) {
     Given.notNull(entries, "entries");
     List<Mutation> mutations = new ArrayList<>(entries.size());

@@ -39,6 +39,10 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Bounded.</b> While the map has more entries than the limit, every read throws {@link
  * OverloadedException}.
  *
+ * <p><b>It follows or fails.</b> Reads throw while the replica refuses the mirror's watch, the
+ * replica has failed, or a commit cannot be applied. The mirror keeps trying, and answers again
+ * once it follows. While its replica is only cut off or closed, it answers, and its age grows.
+ *
  * <p>All readers share the values, so do not change them. If a value cannot be decoded, or is a
  * large one, a read of its key throws the same exception as {@link KvMap#get}.
  *
@@ -55,6 +59,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private static final Duration PROGRESS = Duration.ofMillis(500);
   private static final long QUESTION_MILLIS = 1_000;
   private static final long PAUSE_MILLIS = 250;
+  private static final long FAILED_PAUSE_MILLIS = 1_000;
   private static final long FULL_PAUSE_MILLIS = 10_000;
   private static final int DEMAND = 512;
 
@@ -64,7 +69,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
     /**
      * Called for each change, in the order of the commits, once it can be read. The mirror stands
-     * still until this returns.
+     * still until this returns. Anything thrown goes to the handler of uncaught exceptions, and the
+     * mirror goes on.
      *
      * @param before null: there was no value
      * @param now null: there is none any more; it was deleted or has expired
@@ -85,6 +91,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
    * object, for a moment only, and may hold that of the entries before.
    */
   private volatile long timestamp = -1;
+  private volatile @Nullable KvException failure; // thrown by reads until a watch runs again
+  private volatile long position; // of the entries; it becomes the timestamp once a watch runs
+  private volatile ReplicatedKv source; // of the entries
   private boolean mustLoad = true;
   private @Nullable Watch watch;
   private @Nullable Question question;
@@ -101,6 +110,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       throw new InvalidArgumentException("limit is " + limit + "; it must be positive");
     }
     this.map = map;
+    this.source = map.kv();
     this.entries = new MirroredEntries<>(limit, this::tell);
     this.thread =
         new ScheduledThreadPoolExecutor(
@@ -121,7 +131,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   /** The value; null when there is none. */
   public @Nullable V get(K key) {
-    entries.checkWhole();
+    checkReadable();
     MirroredEntries.Mirrored<V> found = entries.get(map.format().key(key));
     return found == null ? null : found.read();
   }
@@ -134,13 +144,13 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   /** Whether the key has a value. */
   public boolean containsKey(K key) {
-    entries.checkWhole();
+    checkReadable();
     return entries.get(map.format().key(key)) != null;
   }
 
   /** How many entries there are; it costs nothing. */
   public int size() {
-    entries.checkWhole();
+    checkReadable();
     return entries.size();
   }
 
@@ -151,7 +161,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   /** As {@link #stream()}, from one key to another, without that one; null is no bound. */
   public Stream<Map.Entry<K, V>> stream(@Nullable K from, @Nullable K to) {
-    entries.checkWhole();
+    checkReadable();
     MapFormat<K, V> format = map.format();
     return entries.within(format.range(from, to)).entrySet().stream()
         .map(
@@ -162,6 +172,14 @@ public final class KvMirror<K, V> implements AutoCloseable {
               }
               return Map.entry(format.toKey(entry.getKey()), value);
             });
+  }
+
+  private void checkReadable() {
+    entries.checkWhole();
+    KvException failed = failure;
+    if (failed != null) {
+      throw failed;
+    }
   }
 
   // ---- how new it is -------------------------------------------------------------------------
@@ -189,10 +207,14 @@ public final class KvMirror<K, V> implements AutoCloseable {
     Given.notNull(timeout, "timeout");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout.toMillis());
     synchronized (this) {
-      while (timestamp < commitTs) {
+      while (timestamp < commitTs || failure != null) {
         entries.checkWhole();
+        if (timestamp < 0) {
+          checkReadable(); // a mirror that has never followed is refused at once
+        }
         long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
         if (left <= 0) {
+          checkReadable();
           throw new UnavailableException(
               timestamp < 0
                   ? "the map could not be read within " + timeout
@@ -259,7 +281,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
     for (Listener<K, V> listener : listeners) {
       try {
         listener.changed(map.format().toKey(key), before, now);
-      } catch (RuntimeException e) { // of the listener, or of a key that is none of this map
+      } catch (Throwable e) { // of the listener, or of a key that is none of this map
         Thread current = Thread.currentThread();
         current.getUncaughtExceptionHandler().uncaughtException(current, e);
       }
@@ -276,7 +298,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   /**
    * Follows the same map at another replica from now on, for example at a node of this process that
-   * was closed and opened again. Nothing is loaded anew unless the store has forgotten too much.
+   * was closed and opened again. Nothing is loaded anew unless the store has forgotten too much, or
+   * is another one.
    */
   public void moveTo(KvMap<K, V> other) {
     Given.notNull(other, "other");
@@ -317,11 +340,15 @@ public final class KvMirror<K, V> implements AutoCloseable {
       watch = next;
     }
     try {
-      if (mustLoad()) {
-        load(next);
+      KvMap<K, V> from = map;
+      ReplicatedKv kv = from.kv();
+      if (mustLoad() || (kv != source && !kv.transact(source::owns))) {
+        load(from, next);
       }
-      map.kv().watch(map.format().range(), timestamp, PROGRESS).subscribe(next);
-    } catch (RuntimeException e) {
+      source = kv;
+      kv.watch(from.format().range(), position, PROGRESS).subscribe(next);
+      next.running(); // a refusal has come by now
+    } catch (Throwable e) {
       next.onError(e);
     }
   }
@@ -330,8 +357,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
     return mustLoad;
   }
 
-  private void load(Watch next) {
-    KvMap<K, V> from = map;
+  private void load(KvMap<K, V> from, Watch next) {
+    synchronized (this) {
+      mustLoad = true; // until it is complete
+    }
     long begun = System.nanoTime();
     long loadedTs = from.kv().readTimestamp();
     try (MvccCursor cursor =
@@ -351,7 +380,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       mustLoad = false;
       freshNanos = begun;
       trouble = null;
-      reached(loadedTs);
+      position = loadedTs;
     }
   }
 
@@ -403,6 +432,16 @@ public final class KvMirror<K, V> implements AutoCloseable {
       }
     }
 
+    /* The mirror follows, unless this watch has ended. */
+    void running() {
+      synchronized (KvMirror.this) {
+        if (watch == this) {
+          failure = null;
+          reached(position);
+        }
+      }
+    }
+
     @Override
     public void onSubscribe(Flow.Subscription given) {
       synchronized (KvMirror.this) {
@@ -426,13 +465,14 @@ public final class KvMirror<K, V> implements AutoCloseable {
           entries.expire(event.commitTs());
           event.changes().forEach(KvMirror.this::apply);
           entries.checkLimit(); // not before: what the commit deletes makes room
-        } catch (RuntimeException e) { // too many entries; else a part of the commit is missing
+          position = event.commitTs();
+        } catch (Throwable e) { // too many entries; else a part of the commit is missing
           fail(e);
           return;
         }
       }
       synchronized (KvMirror.this) {
-        reached(event.commitTs());
+        running();
         if (subscription != null && --asked <= DEMAND / 2) {
           subscription.request(DEMAND - asked);
           asked = DEMAND;
@@ -440,7 +480,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       }
     }
 
-    private void fail(RuntimeException why) {
+    private void fail(Throwable why) {
       synchronized (KvMirror.this) {
         cancel();
         mustLoad = true;
@@ -458,7 +498,15 @@ public final class KvMirror<K, V> implements AutoCloseable {
         watch = null;
         trouble = why;
         mustLoad |= why instanceof ReadTimestampCompactedException;
-        long pause = entries.isFull() ? FULL_PAUSE_MILLIS : PAUSE_MILLIS;
+        if (!(why instanceof KvException known)) {
+          failure = new KvException("the mirror cannot follow the store: " + why, why);
+        } else if (why instanceof OverloadedException || why instanceof StoreFailedException) {
+          failure = known;
+        }
+        long pause =
+            entries.isFull()
+                ? FULL_PAUSE_MILLIS
+                : failure == null ? PAUSE_MILLIS : FAILED_PAUSE_MILLIS;
         var unused = thread.schedule(KvMirror.this::follow, pause, TimeUnit.MILLISECONDS);
         KvMirror.this.notifyAll();
       }

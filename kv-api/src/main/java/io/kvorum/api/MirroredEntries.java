@@ -3,6 +3,7 @@ package io.kvorum.api;
 
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.NavigableMap;
@@ -65,6 +66,9 @@ final class MirroredEntries<V> {
 
   /** Those of a range, in the order of their keys. */
   NavigableMap<byte[], Mirrored<V>> within(KeyRange range) {
+    if (range.isEmpty()) {
+      return Collections.emptyNavigableMap();
+    }
     byte[] start = range.start();
     byte[] end = range.end();
     NavigableMap<byte[], Mirrored<V>> tail = start == null ? entries : entries.tailMap(start, true);

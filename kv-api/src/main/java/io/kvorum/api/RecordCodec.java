@@ -56,12 +56,22 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   }
 
   static <R extends Record> RecordCodec<R> of(Class<R> type) {
+    return of(type, List.of());
+  }
+
+  private static <R extends Record> RecordCodec<R> of(Class<R> type, List<Class<?>> enclosing) {
+    if (enclosing.contains(type)) {
+      throw new InvalidArgumentException(
+          type.getName() + " contains itself; use Codec.of for a recursive record");
+    }
+    List<Class<?>> path = new ArrayList<>(enclosing);
+    path.add(type);
     List<Part> parts = new ArrayList<>();
     RecordComponent[] components = type.getRecordComponents();
     try {
       for (RecordComponent component : components) {
         component.getAccessor().setAccessible(true);
-        parts.add(new Part(component.getName(), component.getAccessor(), codec(type, component)));
+        parts.add(new Part(component.getName(), component.getAccessor(), codec(component, path)));
       }
       Constructor<R> constructor =
           type.getDeclaredConstructor(
@@ -79,15 +89,15 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   }
 
   @SuppressWarnings("unchecked") // the codec of a component is that of its type
-  private static Codec<Object> codec(Class<?> type, RecordComponent component) {
+  private static Codec<Object> codec(RecordComponent component, List<Class<?>> path) {
     Class<?> part = component.getType();
-    Codec<?> codec = part.isRecord() ? of(part.asSubclass(Record.class)) : CODECS.get(part);
+    Codec<?> codec = part.isRecord() ? of(part.asSubclass(Record.class), path) : CODECS.get(part);
     if (codec == null) {
       throw new InvalidArgumentException(
           "component "
               + component.getName()
               + " of "
-              + type.getName()
+              + component.getDeclaringRecord().getName()
               + " is a "
               + part.getName()
               + "; allowed are String, byte[], int, long, double, UUID, Instant, and records of"

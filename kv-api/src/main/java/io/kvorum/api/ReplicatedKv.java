@@ -351,10 +351,15 @@ public interface ReplicatedKv {
    * throws is cancelled, and the log says why. Expiry makes no event; {@link Change.Put#expireAt}
    * tells it in advance.
    *
+   * <p>A restore or a recovery leaves later commits out. A watch after one of those ends with
+   * {@link ReadTimestampCompactedException}, too, and so does a read at its timestamp.
+   *
    * <p>This call only checks its arguments. A subscription ends with onError: {@link
    * ReadTimestampCompactedException}; {@link OverloadedException} when too many are open on this
    * replica; {@link UnavailableException} when the node closes; {@link StoreFailedException} when
    * it fails; {@link IllegalArgumentException} after a request for less than 1. It never completes.
+   * A replica that refuses a subscription says so before {@code subscribe} returns, in the calling
+   * thread.
    *
    * @param range only changes of these keys are published
    * @param afterTs 0 for all that is remembered; above all that was committed: from there on
@@ -449,6 +454,16 @@ public interface ReplicatedKv {
   default ReplicatedKv guardedBy(Guard guard) {
     Given.notNull(guard, "guard");
     return new GuardedKv(this, guard);
+  }
+
+  /**
+   * Whether a running transaction reads and writes this store, through whichever replica. Each
+   * group is a store of its own, and so is the store over several groups. Call it in the body of
+   * the transaction. An implementation that cannot tell answers true.
+   */
+  default boolean owns(Transaction transaction) {
+    Given.notNull(transaction, "transaction");
+    return true;
   }
 
   /** The same store with another timeout for each call, from 1 ms to 1 hour. */

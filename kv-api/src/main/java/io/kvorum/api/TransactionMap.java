@@ -24,10 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TransactionMap<K, V> {
 
+  private final ReplicatedKv kv;
   private final MapFormat<K, V> format;
   private final Transaction transaction;
 
-  TransactionMap(MapFormat<K, V> format, Transaction transaction) {
+  TransactionMap(ReplicatedKv kv, MapFormat<K, V> format, Transaction transaction) {
+    this.kv = kv;
     this.format = format;
     this.transaction = transaction;
   }
@@ -63,12 +65,12 @@ public final class TransactionMap<K, V> {
 
   /** Writes a value. */
   public void put(K key, V value) {
-    transaction.put(format.key(key), format.value(value));
+    guarded().put(format.key(key), format.value(value));
   }
 
   /** Writes a value that expires so long after the commit. */
   public void put(K key, V value, Duration timeToLive) {
-    transaction.put(format.key(key), format.value(value), timeToLive);
+    guarded().put(format.key(key), format.value(value), timeToLive);
   }
 
   /** Writes a value if the key has none; returns the value that it has, or null. */
@@ -113,7 +115,7 @@ public final class TransactionMap<K, V> {
 
   /** Removes the value, if there is one. */
   public void remove(K key) {
-    transaction.delete(format.key(key));
+    guarded().delete(format.key(key));
   }
 
   /** Removes this value; false if the key has another one, or none. */
@@ -122,7 +124,7 @@ public final class TransactionMap<K, V> {
     byte[] stored = format.key(key);
     boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
     if (isExpected) {
-      transaction.delete(stored);
+      guarded().delete(stored);
     }
     return isExpected;
   }
@@ -157,5 +159,11 @@ public final class TransactionMap<K, V> {
     Given.notNull(value, "value");
     Given.notNull(function, "function");
     return compute(key, (same, found) -> found == null ? value : function.apply(found, value));
+  }
+
+  /* The transaction, for a write. */
+  private Transaction guarded() {
+    GuardedKv.checkGuards(kv, transaction);
+    return transaction;
   }
 }

@@ -123,7 +123,7 @@ class LocksGuideTest {
     byte[] value = bytes("v");
     // javadoc: HeldLock
     HeldLock lock = lease.lock("report", Duration.ofSeconds(5));
-    lock.onLost(() -> Thread.currentThread().interrupt()); // told before others can have it
+    lock.onLost(Thread.currentThread()::interrupt); // told before others can have it
     ReplicatedKv guarded = kv.guardedBy(lock);
     guarded.write(List.of(Mutation.put(key, value)));
     long token = lock.token(); // for systems outside, which refuse a lower token than before

@@ -3,7 +3,6 @@ package io.kvorum.api.lock;
 
 import io.kvorum.api.Guard;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.KvException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
@@ -22,7 +21,7 @@ import java.util.List;
  *
  * <pre>{@code
  * HeldLock lock = lease.lock("report", Duration.ofSeconds(5));
- * lock.onLost(() -> Thread.currentThread().interrupt()); // told before others can have it
+ * lock.onLost(Thread.currentThread()::interrupt); // told before others can have it
  * ReplicatedKv guarded = kv.guardedBy(lock);
  * guarded.write(List.of(Mutation.put(key, value)));
  * long token = lock.token(); // for systems outside, which refuse a lower token than before
@@ -43,6 +42,7 @@ public final class HeldLock implements Guard, AutoCloseable {
   // guarded by this
   private final List<Runnable> listeners = new ArrayList<>();
   private boolean isLost;
+  private boolean isReleased; // by close, before it was lost
 
   HeldLock(
       ReplicatedKv kv,
@@ -96,7 +96,9 @@ public final class HeldLock implements Guard, AutoCloseable {
       throw new InvalidArgumentException("listener is null; it must not be");
     }
     synchronized (this) {
-      if (!isLost) {
+      if (isReleased) {
+        return;
+      } else if (!isLost) {
         listeners.add(listener);
         return;
       }
@@ -110,7 +112,8 @@ public final class HeldLock implements Guard, AutoCloseable {
    */
   @Override
   public void check(Transaction transaction) {
-    if (!isHeld() || !table.holds(transaction, wish, seat)) {
+    boolean mayHold = isHeld() || renewals.isClosingIn(transaction);
+    if (!mayHold || !table.holds(transaction, wish, seat)) {
       throw new LockLostException(name(), LockTable.key(seat));
     }
   }
@@ -123,20 +126,12 @@ public final class HeldLock implements Guard, AutoCloseable {
   public void close() {
     boolean wasHeld = renewals.remove(life);
     synchronized (this) {
+      isReleased |= wasHeld;
       isLost = true;
       listeners.clear();
     }
     if (wasHeld) {
-      try {
-        boolean unused =
-            kv.transact(
-                tx -> {
-                  life.leave(tx);
-                  return true;
-                });
-      } catch (KvException e) {
-        // Nobody renews it any more, so it ends by itself.
-      }
+      boolean unused = Renewals.release(kv, life::leave);
     }
   }
 
@@ -171,7 +166,11 @@ public final class HeldLock implements Guard, AutoCloseable {
 
     @Override
     public void renewed(long later) {
-      until = later;
+      synchronized (HeldLock.this) {
+        if (isHeld()) { // a renewal that ends too late revives nothing
+          until = later;
+        }
+      }
     }
 
     @Override

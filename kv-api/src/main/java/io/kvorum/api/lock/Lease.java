@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
-import io.kvorum.api.CodecException;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.KvException;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import java.time.Duration;
 import java.util.Optional;
@@ -24,10 +21,9 @@ import org.jspecify.annotations.Nullable;
  * that announce the process belong to its lease, and end when the process dies.
  *
  * <p>The library renews them, all in one commit, as long as the lease is open. {@link #close}
- * releases them, in one commit, too. If the process dies, stops or is cut off for longer than the
- * time to live, they expire. The log counts that time from the last renewal, so no clock of a
- * single host decides. A lock that was taken after the last renewal expires a little later than the
- * rest.
+ * releases them. If the process dies, stops or is cut off for longer than the time to live, they
+ * expire. The log counts that time from the last renewal, so no clock of a single host decides. A
+ * lock that was taken after the last renewal expires a little later than the rest.
  *
  * <p>A lock costs one small key, which is gone when nobody holds it. So a lock for each order or
  * customer is a normal use. The keys begin with {@code kvorum.lock/}; leave them alone.
@@ -161,33 +157,39 @@ public final class Lease implements AutoCloseable {
   /**
    * Puts an entry into a map and keeps it there as long as this lease is open: a registry of those
    * who are alive. After a pause in which it has expired, it is put again. If another process puts
-   * an entry with this key, that one stays.
+   * an entry with this key, that one stays. A later announcement of the same key replaces this one.
+   * An entry of a guarded map is renewed only while the guard stands.
+   *
+   * @throws InvalidArgumentException if the map is of another store than the lease
    */
   public <K, V> void announce(KvMap<K, V> map, K key, V value) {
     given(map, "map");
     checkRoom();
     long begun = System.nanoTime();
-    var unused = map.put(key, value, timeToLive);
-    if (!held.add(new Announcement<>(map, key, value, timeToLive), begun)) {
+    boolean unused =
+        kv.transact(
+            tx -> {
+              map.in(tx).put(key, value, timeToLive);
+              return true;
+            });
+    Announcement<K, V> announcement = new Announcement<>(map, key, value, timeToLive);
+    held.removeIf(announcement::replaces);
+    if (!held.add(announcement, begun)) {
       boolean unusedGone = map.remove(key, value);
       throw closed();
     }
   }
 
   /**
-   * Releases everything that the lease holds, in one commit. Its locks count as lost before. Calls
-   * that wait end with an {@link UnavailableException}. If the store cannot be reached, all of it
-   * expires after the time to live. Closing it again does nothing.
+   * Releases everything that the lease holds, in one commit for each 64 locks. Its locks count as
+   * lost before. Calls that wait end with an {@link UnavailableException}. If the store cannot be
+   * reached, all of it expires after the time to live. Closing it again does nothing.
    */
   @Override
   public void close() {
     timer.shutdownNow();
     handovers.close();
-    try {
-      held.leaveAll(kv);
-    } catch (KvException e) {
-      // Nobody renews them any more, so they end by themselves.
-    }
+    held.leaveAll(kv);
   }
 
   /* A wait of null: only a look. Then null is the result if others hold it. */
@@ -197,12 +199,13 @@ public final class Lease implements AutoCloseable {
     checkRoom();
     LockTable.Wish wish = new LockTable.Wish(name, permits, UUID.randomUUID(), holder, timeToLive);
     Claim claim = new Claim(kv, table, wish, held, waiting, handovers, wait != null);
+    claim.look(); // before the alarm, so that the first look counts however short the wait is
+
     if (wait != null) {
       var alarm =
           timer.schedule(() -> tooLate(claim, wait), wait.toMillis(), TimeUnit.MILLISECONDS);
       var unused = claim.result().whenComplete((lock, why) -> alarm.cancel(false));
     }
-    claim.look();
     return claim.result();
   }
 
@@ -257,37 +260,5 @@ public final class Lease implements AutoCloseable {
     if (value == null) {
       throw new InvalidArgumentException(name + " is null; it must not be");
     }
-  }
-
-  /** An entry of somebody's map. */
-  private record Announcement<K, V>(KvMap<K, V> map, K key, V value, Duration timeToLive)
-      implements Renewals.Entry {
-
-    @Override
-    public boolean renew(Transaction tx) {
-      try {
-        return map.in(tx).putIfAbsent(key, value, timeToLive) == null
-            || map.in(tx).replace(key, value, value, timeToLive);
-      } catch (CodecException e) {
-        return false; // another program's
-      }
-    }
-
-    @Override
-    public void leave(Transaction tx) {
-      boolean unused = map.in(tx).remove(key, value);
-    }
-
-    @Override
-    public void renewed(long until) {}
-
-    /** It is put again, however late. */
-    @Override
-    public long until() {
-      return System.nanoTime() + Long.MAX_VALUE / 2;
-    }
-
-    @Override
-    public void lost() {}
   }
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the entries of a lease again before they expire, all in one commit, a third of their time
@@ -31,6 +36,9 @@ final class Renewals {
   private static final int PERIODS_AFTER_ERROR = 20;
   private static final int LOOKS = 20;
   private static final int YOUNG = 6;
+
+  /** The release of a lock scans its queue, and a transaction may scan so many ranges. */
+  private static final int LOCKS_PER_COMMIT = 64;
 
   /** An entry that lives as long as its lease. */
   interface Entry {
@@ -60,6 +68,7 @@ final class Renewals {
   private final Map<Entry, Long> entries = new ConcurrentHashMap<>();
 
   private volatile boolean isClosed;
+  private volatile @Nullable Transaction closing;
 
   /**
    * @param timer its thread is not held up; it drops what comes after its shutdown
@@ -104,19 +113,57 @@ final class Renewals {
     return entries.remove(entry) != null;
   }
 
-  /** Takes all out of the store, in one commit, and renews none of them any more. */
+  void removeIf(Predicate<Entry> isGone) {
+    entries.keySet().removeIf(isGone);
+  }
+
+  /** Takes all out of the store, and renews none of them any more. */
   void leaveAll(ReplicatedKv store) {
     isClosed = true; // first: an entry that comes now is either among these, or refused
     List<Entry> all = new ArrayList<>(entries.keySet());
     all.removeIf(entry -> !remove(entry));
     all.forEach(Entry::lost); // before the commit that gives them to others
-    if (!all.isEmpty()) {
-      boolean unused =
-          store.transact(
+    // Announcements first: one of the locks may be their guard.
+    all.sort(Comparator.comparing(entry -> !(entry instanceof Announcement)));
+    int end = (int) all.stream().filter(Announcement.class::isInstance).count();
+    boolean isReached = true;
+    for (int start = 0; isReached && start < all.size(); start = end) {
+      end = Math.min(all.size(), end + LOCKS_PER_COMMIT);
+      List<Entry> some = all.subList(start, end);
+      isReached =
+          release(
+              store,
               tx -> {
-                all.forEach(entry -> entry.leave(tx));
-                return true;
+                closing = tx;
+                some.forEach(entry -> entry.leave(tx));
               });
+    }
+  }
+
+  /** Whether this is a transaction of {@link #leaveAll}. */
+  boolean isClosingIn(Transaction tx) {
+    return tx == closing;
+  }
+
+  /**
+   * Takes entries that are no longer renewed out of the store, also in an interrupted thread.
+   *
+   * @return false if the store was not reached; the entries then expire
+   */
+  static boolean release(ReplicatedKv store, Consumer<Transaction> leave) {
+    boolean wasInterrupted = Thread.interrupted();
+    try {
+      return store.transact(
+          tx -> {
+            leave.accept(tx);
+            return true;
+          });
+    } catch (KvException e) {
+      return false;
+    } finally {
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 

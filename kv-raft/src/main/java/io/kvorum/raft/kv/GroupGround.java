@@ -10,6 +10,7 @@ import io.kvorum.raft.read.AppliedWaiters;
 import io.kvorum.raft.read.ReadPoint;
 import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.txn.OpenTransaction;
+import io.kvorum.raft.txn.StoreId;
 import io.kvorum.raft.txn.TransactionView;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,6 +23,7 @@ public final class GroupGround implements TransactionGround<GroupGround.Snapshot
   private final AppliedWaiters applied;
   private final ReadPoint readPoints;
   private final Serving serving;
+  private final StoreId storeId;
 
   public GroupGround(
       CheckpointableStore store,
@@ -36,6 +38,7 @@ public final class GroupGround implements TransactionGround<GroupGround.Snapshot
     this.applied = applied;
     this.readPoints = readPoints;
     this.serving = serving;
+    this.storeId = new StoreId(server.group(), store);
   }
 
   /**
@@ -114,6 +117,11 @@ public final class GroupGround implements TransactionGround<GroupGround.Snapshot
   @Override
   public Object store() {
     return writes;
+  }
+
+  @Override
+  public StoreId storeId() {
+    return storeId;
   }
 
   private CompletableFuture<Snapshot> newest(Deadline deadline) {

@@ -24,6 +24,7 @@ import io.kvorum.raft.kv.NodeWrites.Submitted;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.raft.observe.TimeObservers;
 import io.kvorum.raft.read.ReadPoint;
+import io.kvorum.raft.txn.StoreId;
 import io.kvorum.raft.watch.Watches;
 import io.kvorum.store.ArgumentChecks;
 import java.io.InputStream;
@@ -270,6 +271,16 @@ public final class NodeKv implements ReplicatedKv {
     ArgumentChecks.notNull(token, "token");
     return reads.pageAsync(
         token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()), deadline());
+  }
+
+  /** Tells this store from others. */
+  public StoreId storeId() {
+    return transactions.storeId();
+  }
+
+  @Override
+  public boolean owns(Transaction transaction) {
+    return storeId().owns(transaction);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.kvorum.raft.call.CompletionCause;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.UserCode;
 import io.kvorum.raft.health.Counts;
+import io.kvorum.raft.txn.StoreId;
 import io.kvorum.store.ArgumentChecks;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -27,6 +28,11 @@ public final class NodeTransactions {
     this.ground = ground;
     this.threads = threads;
     this.counts = counts;
+  }
+
+  /** The store that they read and write. */
+  public StoreId storeId() {
+    return ground.storeId();
   }
 
   /** See {@link io.kvorum.api.ReplicatedKv#transact}. */

@@ -110,7 +110,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
     try {
       T result;
       try {
-        result = RunningBody.run(ground.store(), () -> body.apply(transaction.transaction()));
+        result = RunningBody.run(ground.store(), ground.storeId(), transaction.transaction(), body);
       } finally {
         transaction.end();
       }

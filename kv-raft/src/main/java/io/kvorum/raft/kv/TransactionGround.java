@@ -2,6 +2,7 @@
 package io.kvorum.raft.kv;
 
 import io.kvorum.raft.call.Deadline;
+import io.kvorum.raft.txn.StoreId;
 import io.kvorum.raft.txn.TransactionView;
 import java.util.concurrent.CompletableFuture;
 
@@ -45,4 +46,7 @@ public interface TransactionGround<S, V extends TransactionView> {
 
   /** Whose writes are refused beside the body, see {@link io.kvorum.raft.txn.RunningBody}. */
   Object store();
+
+  /** The store that the transactions read and write. */
+  StoreId storeId();
 }

@@ -270,6 +270,7 @@ final class Mover {
       if (!part.group().equals(to)) {
         Shard from = led(part.group());
         KeyRange keys = pieceOf(from, part.keys());
+        StrayKeys.checkMove(led(to), keys, Deadline.after(TIMEOUT));
         carryOver(table.moving(keys, from.ordinal(), led(to).ordinal(), table.problem()));
         return true;
       }

@@ -16,7 +16,7 @@ import io.kvorum.raft.read.ReadPoint;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,25 +42,25 @@ final class SettledPoints implements ReadPoint {
   private final @Nullable HeldKeys held;
   private final Settling settling;
   private final ReadPoint cuts;
-  private final LongSupplier highest;
+  private final BiFunction<Long, Deadline, CompletableFuture<?>> whenAnyHas;
   private final Executor readers;
 
   /**
    * @param held what the group holds: reads of other keys are refused; null: none is
-   * @param highest the highest timestamp that any group has come to
+   * @param whenAnyHas completes if some group has come to a timestamp, else never
    */
   SettledPoints(
       Access group,
       @Nullable HeldKeys held,
       Settling settling,
       ReadPoint cuts,
-      LongSupplier highest,
+      BiFunction<Long, Deadline, CompletableFuture<?>> whenAnyHas,
       Executor readers) {
     this.group = group;
     this.held = held;
     this.settling = settling;
     this.cuts = cuts;
-    this.highest = highest;
+    this.whenAnyHas = whenAnyHas;
     this.readers = readers;
   }
 
@@ -110,8 +110,12 @@ final class SettledPoints implements ReadPoint {
         .find(ReadOptions.linearizable(), deadline)
         .thenCompose(
             newest -> {
-              if (newest < ts && ts <= highest.getAsLong()) {
-                Object unused = Settling.urgently(group, new Request.Clock(ts), deadline);
+              if (newest < ts) {
+                Object unused =
+                    whenAnyHas
+                        .apply(ts, deadline)
+                        .thenCompose(
+                            found -> Settling.urgently(group, new Request.Clock(ts), deadline));
               }
               return points.find(options, deadline);
             });

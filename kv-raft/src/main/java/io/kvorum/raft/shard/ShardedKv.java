@@ -636,6 +636,11 @@ public final class ShardedKv implements ReplicatedKv {
   }
 
   @Override
+  public boolean owns(Transaction transaction) {
+    return transactions.storeId().owns(transaction);
+  }
+
+  @Override
   public ReplicatedKv withTimeout(Duration newTimeout) {
     Deadline.checkTimeout(newTimeout, "timeout");
     return new ShardedKv(shards, watches, newTimeout);

@@ -74,7 +74,9 @@ public final class Sharding {
     this.copy = new RouteCopy(directory.resolve("routes"), opener);
     this.catalog = new Catalog(first, copy, threads.users());
     this.replicas = replicas;
-    this.shards = new Shards(catalog, replicas, elsewhere, numbers, timer, threads);
+    this.shards =
+        new Shards(
+            first.kv().storeId().sharded(), catalog, replicas, elsewhere, numbers, timer, threads);
     this.mover = new Mover(first.server().self(), shards);
     this.timer = timer;
     this.threads = threads;
@@ -162,9 +164,13 @@ public final class Sharding {
    * Defines the routes, once for all nodes.
    *
    * @throws GroupExistsException if others are defined, or were at first
+   * @throws io.kvorum.api.InvalidArgumentException if a group has a key that they give to another
    */
   public void define(Routes routes) {
     Deadline deadline = Deadline.after(timeout);
+    if (catalog.awaitNewest(deadline).isEmpty()) {
+      routes.groups().forEach(group -> StrayKeys.checkRoutes(shards.get(group), routes, deadline));
+    }
     RouteTable table = RouteTable.first(routes);
     try {
       table = catalog.replace(table, deadline);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.shard;
 
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.access.Access;
 import io.kvorum.raft.access.FarGroup;
@@ -12,6 +13,7 @@ import io.kvorum.raft.group.GroupReplica;
 import io.kvorum.raft.health.Counts;
 import io.kvorum.raft.kv.NodeTransactions;
 import io.kvorum.raft.read.ReadPoint;
+import io.kvorum.raft.txn.StoreId;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,7 @@ final class Shards implements AutoCloseable {
    * @param numbers the number by which the id of a transaction names a group
    */
   Shards(
+      StoreId storeId,
       Catalog catalog,
       Function<String, Optional<GroupReplica>> replicas,
       BiFunction<String, NodeTransactions, FarGroup> elsewhere,
@@ -59,7 +62,8 @@ final class Shards implements AutoCloseable {
     this.threads = threads;
     this.settling = new Settling(this::byNumber, catalog::newest, threads.users());
     this.sweeper = new Sweeper(this::byNumber, settling);
-    this.transactions = new NodeTransactions(new SpreadGround(this), threads, new Counts());
+    this.transactions =
+        new NodeTransactions(new SpreadGround(this, storeId), threads, new Counts());
     this.cuts = new Cuts(this::all, this::count, settling, timer);
   }
 
@@ -67,15 +71,17 @@ final class Shards implements AutoCloseable {
   void sweep() {
     Set<Long> silent = new HashSet<>();
     for (String group : table().groups()) {
-      replicas.apply(group).map(OwnReplica::new).ifPresent(own -> sweep(own, silent));
+      replicas.apply(group).map(OwnReplica::new).ifPresent(own -> sweep(group, own, silent));
     }
   }
 
-  private void sweep(Access group, Set<Long> silent) {
+  private void sweep(String name, Access group, Set<Long> silent) {
     try {
       sweeper.sweep(group, silent);
     } catch (RuntimeException e) {
-      // The replica is closed, or has failed; whoever leads the group now sees to it.
+      if (replicas.apply(name).isPresent()) { // else it has stopped, and the next leader sweeps
+        timer.report(e);
+      }
     }
   }
 
@@ -127,10 +133,8 @@ final class Shards implements AutoCloseable {
     ReadPoint points;
     ReadPoint past;
     if (access instanceof OwnReplica) {
-      points =
-          new SettledPoints(access, held, settling, cuts, this::highestCommitTs, threads.readers());
-      past =
-          new SettledPoints(access, null, settling, cuts, this::highestCommitTs, threads.readers());
+      points = new SettledPoints(access, held, settling, cuts, this::whenAnyHas, threads.readers());
+      past = new SettledPoints(access, null, settling, cuts, this::whenAnyHas, threads.readers());
     } else {
       points = new FarPoints(access, true, this::highestCommitTs);
       past = new FarPoints(access, false, this::highestCommitTs);
@@ -172,7 +176,25 @@ final class Shards implements AutoCloseable {
         .map(this::access);
   }
 
-  /** The highest timestamp that any of the groups has come to. */
+  /* This node may not have heard of a commit of another group yet, so it asks them all. */
+  private CompletableFuture<?> whenAnyHas(long ts, Deadline deadline) {
+    CompletableFuture<Long> found = new CompletableFuture<>();
+    if (ts <= highestCommitTs()) {
+      found.complete(ts);
+      return found;
+    }
+    for (String group : catalog.known().map(RouteTable::groups).orElse(List.of())) {
+      CompletableFuture<Boolean> unused =
+          CompletableFuture.completedFuture(group)
+              .thenComposeAsync(
+                  name -> access(name).points().find(ReadOptions.linearizable(), deadline),
+                  threads.users())
+              .thenApply(newest -> newest >= ts && found.complete(ts));
+    }
+    return found;
+  }
+
+  /** The highest timestamp of any group that this node has heard of. */
   private long highestCommitTs() {
     return known.values().stream().mapToLong(Shard::lastCommitTs).max().orElse(0);
   }

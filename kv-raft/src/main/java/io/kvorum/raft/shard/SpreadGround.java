@@ -14,6 +14,7 @@ import io.kvorum.raft.kv.TransactionGround;
 import io.kvorum.raft.kv.WriteResults;
 import io.kvorum.raft.txn.OpenTransaction;
 import io.kvorum.raft.txn.SpreadTransaction;
+import io.kvorum.raft.txn.StoreId;
 import io.kvorum.store.ArgumentChecks;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -35,9 +36,16 @@ import org.jspecify.annotations.Nullable;
 final class SpreadGround implements TransactionGround<SpreadGround.Start, SpreadTransaction> {
 
   private final Shards shards;
+  private final StoreId storeId;
 
-  SpreadGround(Shards shards) {
+  SpreadGround(Shards shards, StoreId storeId) {
     this.shards = shards;
+    this.storeId = storeId;
+  }
+
+  @Override
+  public StoreId storeId() {
+    return storeId;
   }
 
   /**

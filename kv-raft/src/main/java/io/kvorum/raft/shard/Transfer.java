@@ -187,7 +187,7 @@ final class Transfer {
   }
 
   /* What was committed before can be read here afterwards. */
-  private static long settle(Shard shard, Deadline deadline) {
+  static long settle(Shard shard, Deadline deadline) {
     return Waiting.until(
         deadline,
         shard.access().points().find(ReadOptions.linearizable(), deadline),

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.txn;
 
-import java.util.function.Supplier;
+import io.kvorum.api.Transaction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,16 +13,18 @@ import org.jspecify.annotations.Nullable;
  * @param node whose transaction it is
  * @param outer the body that has begun this transaction, of another node; null if there is none
  */
-public record RunningBody(Object node, @Nullable RunningBody outer) {
+public record RunningBody(
+    Object node, StoreId store, Transaction transaction, @Nullable RunningBody outer) {
 
   private static final ThreadLocal<@Nullable RunningBody> INNERMOST = new ThreadLocal<>();
 
   /** Runs a body in this thread. */
-  public static <T extends @Nullable Object> T run(Object node, Supplier<T> body) {
+  public static <T extends @Nullable Object> T run(
+      Object node, StoreId store, Transaction transaction, Function<Transaction, T> body) {
     RunningBody outer = INNERMOST.get();
-    INNERMOST.set(new RunningBody(node, outer));
+    INNERMOST.set(new RunningBody(node, store, transaction, outer));
     try {
-      return body.get();
+      return body.apply(transaction);
     } finally {
       if (outer == null) {
         INNERMOST.remove();
@@ -47,5 +50,15 @@ public record RunningBody(Object node, @Nullable RunningBody outer) {
                 + " has returned");
       }
     }
+  }
+
+  /** The store of a transaction; null if its body does not run in this thread. */
+  static @Nullable StoreId storeOf(Transaction transaction) {
+    for (RunningBody body = INNERMOST.get(); body != null; body = body.outer) {
+      if (body.transaction == transaction) {
+        return body.store;
+      }
+    }
+    return null;
   }
 }

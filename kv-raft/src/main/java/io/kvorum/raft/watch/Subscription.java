@@ -34,6 +34,9 @@ final class Subscription implements Flow.Subscription, Runnable {
   /** What a turn reads before others get theirs. */
   private static final int STEPS_PER_TURN = 256;
 
+  /** Set while a thread tells a refusal: an onError that subscribes again must not recurse. */
+  private static final ThreadLocal<Boolean> REFUSING = ThreadLocal.withInitial(() -> false);
+
   private final LongFunction<CompletableFuture<Long>> whenApplied;
   private final Executor threads;
   private final Consumer<Subscription> whenEnded;
@@ -71,8 +74,12 @@ final class Subscription implements Flow.Subscription, Runnable {
     this.whenEnded = whenEnded;
   }
 
-  /** Introduces itself to the subscriber, in the calling thread, then goes to work. */
+  /**
+   * Introduces itself to the subscriber, in the calling thread, then goes to work. If it was ended
+   * before, the subscriber hears that in the calling thread, too.
+   */
   void start() {
+    boolean isRefused = error.get() != null;
     Flow.Subscriber<? super CommitEvent> known = subscriber;
     if (known != null) {
       try {
@@ -81,7 +88,16 @@ final class Subscription implements Flow.Subscription, Runnable {
         brokenSubscriber(e);
       }
     }
-    queue();
+    if (!isRefused || REFUSING.get()) {
+      queue();
+      return;
+    }
+    REFUSING.set(true);
+    try {
+      run();
+    } finally {
+      REFUSING.remove();
+    }
   }
 
   @Override

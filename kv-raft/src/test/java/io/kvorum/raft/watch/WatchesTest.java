@@ -103,7 +103,7 @@ final class WatchesTest {
       all.add(subscribe());
     }
     TestSubscriber refused = subscribe();
-    await().atMost(30, SECONDS).until(() -> refused.error != null);
+
     assertThat(refused.error).isInstanceOf(OverloadedException.class);
     assertThat(refused.breaches).isEmpty();
     all.get(0).cancel();

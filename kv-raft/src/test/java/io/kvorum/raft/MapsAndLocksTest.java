@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.KvMirror;
+import io.kvorum.api.LockLostException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.TransactionMap;
+import io.kvorum.api.lock.HeldLock;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.raft.watch.Watches;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Maps, mirrors and locks give a right answer or an error, also where they meet. */
+@Timeout(180)
+class MapsAndLocksTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  @TempDir static Path folder;
+  private static KvNode node;
+  private static ReplicatedKv kv;
+
+  @BeforeAll
+  static void start() {
+    node = KvNode.open(folder.resolve("node"));
+    kv = node.kv().withTimeout(PATIENCE);
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  private static KvMap<String, String> map(ReplicatedKv store, String prefix) {
+    return store.map(prefix, Codec.utf8(), Codec.utf8());
+  }
+
+  private static void transact(ReplicatedKv store, Consumer<Transaction> body) {
+    boolean unused =
+        store.transact(
+            tx -> {
+              body.accept(tx);
+              return true;
+            });
+  }
+
+  @Test
+  void aGuardHoldsForEachWriteInATransaction() {
+    KvMap<String, String> orders = map(kv, "orders/");
+    try (Lease lease = Lease.open(kv, Lease.LONGEST)) {
+      HeldLock lock = lease.lock("orders", PATIENCE);
+      KvMap<String, String> guarded = orders.guardedBy(lock).guardedBy(tx -> {});
+      transact(kv, tx -> guarded.in(tx).put("7", "held"));
+      lock.close();
+      List<Consumer<TransactionMap<String, String>>> writes =
+          List.of(
+              map -> map.put("7", "late"),
+              map -> map.put("7", "late", PATIENCE),
+              map -> map.putIfAbsent("8", "late"),
+              map -> map.replace("7", "held", "late"),
+              map -> map.merge("7", "late", String::concat),
+              map -> map.remove("7"),
+              map -> map.remove("7", "held"));
+      for (var write : writes) {
+        assertThatThrownBy(() -> transact(kv, tx -> write.accept(guarded.in(tx))))
+            .isInstanceOf(LockLostException.class);
+      }
+      transact(kv, tx -> assertThat(guarded.in(tx).get("7")).isEqualTo("held"));
+    }
+  }
+
+  @Test
+  void aGuardDoesNotJudgeTheWritesThatItHasAllowed() {
+    KvMap<String, String> year = map(kv, "year/");
+    KvMap<String, String> open =
+        year.guardedBy(tx -> assertThat(year.in(tx).get("closed")).isNull());
+    transact(
+        kv,
+        tx -> {
+          open.in(tx).put("closed", "yes");
+          open.in(tx).put("sum", "7");
+        });
+    assertThat(year.size()).isEqualTo(2);
+  }
+
+  @Test
+  @Tag("slow")
+  void aMapNeverWritesIntoAnotherStore() {
+    String members = node.id() + "=" + node.members().values().iterator().next().address();
+    KvGroup group = node.groups().add("other", members);
+    group.awaitLeader(PATIENCE);
+    node.groups().route(Routes.all("other"));
+    try (KvNode namesake = KvNode.open(folder.resolve("namesake"))) {
+      List<ReplicatedKv> stores = List.of(kv, group.kv(), node.groups().sharded(), namesake.kv());
+      Awaitility.await("both have a history")
+          .atMost(PATIENCE)
+          .until(() -> !kv.transact(namesake.kv()::owns));
+      for (ReplicatedKv store : stores) {
+        assertThat(store.withTimeout(PATIENCE).transact(store::owns)).isTrue();
+        for (ReplicatedKv other : stores.stream().filter(one -> one != store).toList()) {
+          KvMap<String, String> foreign = map(other, "foreign/");
+          assertThatThrownBy(() -> transact(store, tx -> foreign.in(tx).put("k", "v")))
+              .isInstanceOf(InvalidArgumentException.class)
+              .hasMessageContaining("another store");
+          try (Lease lease = Lease.open(store, Lease.LONGEST)) {
+            assertThatThrownBy(() -> lease.announce(foreign, "k", "v"))
+                .isInstanceOf(InvalidArgumentException.class);
+            assertThat(foreign.size()).isZero();
+          }
+        }
+      }
+      map(namesake.kv(), "moved/").put("there", "v");
+      map(kv, "moved/").put("here", "v");
+      try (KvMirror<String, String> mirror = map(kv, "moved/").mirror(9, PATIENCE)) {
+        mirror.moveTo(map(namesake.kv(), "moved/"));
+        Awaitility.await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () -> assertThat(mirror.stream()).containsExactly(Map.entry("there", "v")));
+      }
+    }
+  }
+
+  @Test
+  void aMirrorWithoutRoomForItsWatchIsRefused() {
+    Awaitility.await().atMost(PATIENCE).until(() -> node.statistics().watches().open() == 0);
+    List<Watched> all = new ArrayList<>();
+    long now = kv.readTimestamp();
+    try {
+      for (int i = 0; i < Watches.MOST; i++) {
+        all.add(Watched.of(kv, KeyRange.all(), now));
+      }
+      assertThatThrownBy(() -> map(kv, "crowded/").mirror(9, PATIENCE))
+          .isInstanceOf(OverloadedException.class);
+    } finally {
+      all.forEach(Watched::cancel);
+      Awaitility.await().atMost(PATIENCE).until(() -> node.statistics().watches().open() == 0);
+    }
+  }
+
+  @Test
+  void aMirrorOutlivesAnErrorOfAListener() {
+    KvMap<String, String> config = map(kv, "config/");
+    try (KvMirror<String, String> mirror = config.mirror(9, PATIENCE)) {
+      List<String> heard = new CopyOnWriteArrayList<>();
+      mirror.onChange(
+          (key, before, now) -> {
+            throw new AssertionError("as the test wants");
+          });
+      mirror.onChange((key, before, now) -> heard.add(key));
+      config.put("a", "1");
+      mirror.await(config.put("b", "2").timestamp(), PATIENCE);
+      assertThat(heard).containsExactly("a", "b");
+      assertThat(mirror.stream("b", "a")).isEmpty();
+    }
+  }
+
+  @Test
+  void aMirrorFailsWhileItCannotApplyACommit() {
+    Codec<String> fragile =
+        Codec.of(
+            Codec.utf8()::encode,
+            bytes -> {
+              if (bytes.length == 0) {
+                throw new AssertionError("as the test wants");
+              }
+              return Codec.utf8().decode(bytes);
+            });
+    KvMap<String, String> map = kv.map("fragile/", Codec.utf8(), fragile);
+    try (KvMirror<String, String> mirror = map.mirror(9, PATIENCE)) {
+      map.put("k", "");
+      Awaitility.await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () -> assertThatThrownBy(mirror::size).hasMessageContaining("cannot follow"));
+      mirror.await(map.put("k", "v").timestamp(), PATIENCE);
+      assertThat(mirror.get("k")).isEqualTo("v");
+    }
+  }
+
+  @Test
+  void aLeaseReleasesAnyNumberOfLocksInAnInterruptedThread() {
+    Lease lease = Lease.open(kv, Lease.LONGEST);
+    List<HeldLock> locks = new ArrayList<>();
+    for (int i = 0; i < 70; i++) {
+      locks.add(lease.lead("many" + i, "me", Duration.ZERO));
+    }
+    KvMap<String, String> leaders = map(kv, "leaders/");
+    lease.announce(leaders.guardedBy(locks.get(0)), "fallen", "me");
+    lease.announce(leaders.guardedBy(locks.get(1)), "standing", "me");
+    Thread.currentThread().interrupt();
+    locks.get(0).close();
+    lease.close();
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(locks).allSatisfy(lock -> assertThat(lease.leader(lock.name())).isEmpty());
+    assertThat(leaders.stream()).as("left to expire").containsExactly(Map.entry("fallen", "me"));
+  }
+
+  @Test
+  void anAnnouncementReplacesTheLastOne() {
+    KvMap<String, String> services = map(kv, "services/");
+    try (Lease lease = Lease.open(kv, Lease.LONGEST)) {
+      lease.announce(services, "a", "up");
+      lease.announce(map(kv, "others/"), "a", "up");
+      lease.announce(map(kv, "services/"), "a", "draining");
+      services.put("a", "up"); // of a successor
+    }
+    assertThat(services.get("a")).isEqualTo("up");
+    assertThat(map(kv, "others/").size()).isZero();
+  }
+
+  @Test
+  void getAllAnswersUnderTheCallersArrays() {
+    KvMap<byte[], String> map = kv.map("arrays/", Codec.bytes(), Codec.utf8());
+    byte[] key = {1};
+    map.put(key, "v");
+    assertThat(map.getAll(List.of(key)).get(key)).isEqualTo("v");
+  }
+
+  record Chain(Chain next) {}
+
+  @Test
+  void aRecursiveRecordIsRefused() {
+    assertThatThrownBy(() -> Codec.ofRecord(Chain.class))
+        .isInstanceOf(InvalidArgumentException.class);
+  }
+}
