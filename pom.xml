@@ -1,12 +1,13 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>io.kvorum</groupId>
   <artifactId>kvorum</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Kvorum</name>
   <description>An embedded, Raft-replicated, multi-version key-value library for the JVM.</description>
@@ -16,6 +17,17 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <url>${kvorum.url}</url>
+  <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
+    <url>${kvorum.url}</url>
+    <connection>${kvorum.scm}</connection>
+  </scm>
+  <developers>
+    <developer>
+      <name>${kvorum.developer.name}</name>
+      <email>${kvorum.developer.email}</email>
+    </developer>
+  </developers>
 
   <!-- In the order of the arrows: a module may depend on those above it, never on one below. -->
   <modules>
@@ -32,6 +44,15 @@
   </modules>
 
   <properties>
+    <!-- The version of all modules. -->
+    <revision>0.3.0-SNAPSHOT</revision>
+
+    <!-- The publisher's details. The release workflow sets them: see docs/releasing.md. -->
+    <kvorum.url/>
+    <kvorum.scm/>
+    <kvorum.developer.name/>
+    <kvorum.developer.email/>
+
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A fixed stamp makes the jars the same, byte for byte, from the same sources. -->
@@ -78,7 +99,7 @@
 
     <!-- How often tests that try at random try: a factor. Read it with Integer.getInteger. -->
     <kvorum.effort>1</kvorum.effort>
-    <kvorum.excludedTags>nightly</kvorum.excludedTags>
+    <kvorum.excludedTags>slow | nightly</kvorum.excludedTags>
 
     <!-- Tests that run once more in another language: those with the tag, in modules that set the
          second to false. -->
@@ -147,6 +168,7 @@
     <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -163,6 +185,7 @@
         <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
         <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin>
           <groupId>org.xolstice.maven.plugins</groupId>
@@ -199,44 +222,20 @@
         <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
-          <compilerArgs>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
-            <arg>-Werror</arg>
-            <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF</arg>
-          </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>
-        <!-- What a call returns must not hang on the machine: String.format writes other digits in
-             Arabic, toLowerCase other letters in Turkish. Name a Locale, a Charset, a ZoneId. -->
-        <groupId>de.thetaphi</groupId>
-        <artifactId>forbiddenapis</artifactId>
-        <version>${forbiddenapis.version}</version>
-        <configuration>
-          <bundledSignatures>
-            <bundledSignature>jdk-unsafe</bundledSignature>
-          </bundledSignatures>
-        </configuration>
+        <!-- Rules that hold in every module are compiled with the tests of each. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>same-on-every-machine</id>
-            <phase>test-compile</phase>
-            <goals><goal>check</goal><goal>testCheck</goal></goals>
+            <id>test-rules</id>
+            <goals><goal>add-test-source</goal><goal>add-test-resource</goal></goals>
+            <configuration>
+              <sources><source>../test-rules/java</source></sources>
+              <resources><resource><directory>../test-rules/resources</directory></resource></resources>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -250,6 +249,7 @@
               <include>src/main/java/**/*.java</include>
               <include>src/test/java/**/*.java</include>
               <include>src/fixtures/java/**/*.java</include>
+              <include>test-rules/java/**/*.java</include>
             </includes>
             <googleJavaFormat>
               <version>${googlejavaformat.version}</version>
@@ -259,13 +259,6 @@
             </licenseHeader>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>verify</phase>
-            <goals><goal>check</goal></goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -279,6 +272,7 @@
           <systemPropertyVariables>
             <kvorum.effort>${kvorum.effort}</kvorum.effort>
             <kvorum.leak.detection>true</kvorum.leak.detection>
+            <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
             <!-- Replaying inputs needs no instrumented classes. -->
             <jazzer.hooks>${jazzer.hooks}</jazzer.hooks>
             <!-- Two JVMs must not write one file. -->
@@ -311,7 +305,27 @@
         <executions>
           <execution>
             <id>sources</id>
+            <phase>verify</phase> <!-- after package, where the kv script stops -->
             <goals><goal>jar-no-fork</goal></goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- A published pom has its version written out, no parent, and no test dependencies. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.8.0</version> <!-- the last that runs on Maven 3.8 -->
+        <configuration>
+          <flattenMode>ossrh</flattenMode>
+          <updatePomFile>true</updatePomFile>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+          <pomElements><profiles>remove</profiles></pomElements>
+        </configuration>
+        <executions>
+          <execution>
+            <id>published-pom</id>
+            <phase>verify</phase>
+            <goals><goal>flatten</goal></goals>
           </execution>
         </executions>
       </plugin>
@@ -320,7 +334,124 @@
 
   <profiles>
     <profile>
-      <!-- Javadoc jars as well, which take a minute: mvn -Prelease -DskipTests install -->
+      <!-- Static analysis and the format check: part of every build without -DskipTests. -->
+      <id>analysis</id>
+      <activation><property><name>skipTests</name><value>!true</value></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <showWarnings>true</showWarnings>
+              <compilerArgs>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
+                <arg>-Werror</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <!-- The compiler takes the classes of a quick build for up to date, and would leave
+                 their sources unchecked. So classes newer than the last analysis are deleted. -->
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>drop-unanalysed-classes</id>
+                <phase>initialize</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <delete>
+                      <fileset dir="${project.build.directory}" includes="classes/**/*.class">
+                        <depend targetdir="${project.build.directory}"><mapper type="merge" to="analysed"/></depend>
+                      </fileset>
+                    </delete>
+                  </target>
+                </configuration>
+              </execution>
+              <execution>
+                <id>note-analysis</id>
+                <phase>process-classes</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target><touch file="${project.build.directory}/analysed" verbose="false"/></target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- What a call returns must not hang on the machine: String.format writes other digits in
+                 Arabic, toLowerCase other letters in Turkish. Name a Locale, a Charset, a ZoneId. -->
+            <groupId>de.thetaphi</groupId>
+            <artifactId>forbiddenapis</artifactId>
+            <version>${forbiddenapis.version}</version>
+            <configuration>
+              <bundledSignatures>
+                <bundledSignature>jdk-unsafe</bundledSignature>
+              </bundledSignatures>
+            </configuration>
+            <executions>
+              <execution>
+                <id>same-on-every-machine</id>
+                <phase>test-compile</phase>
+                <goals><goal>check</goal><goal>testCheck</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>verify</phase>
+                <goals><goal>check</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- With -DskipTests, as in the kv script, tests are not compiled either. -->
+      <id>quick</id>
+      <activation><property><name>skipTests</name><value>true</value></property></activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Only the tests tagged slow, which mvn verify leaves out. -->
+      <id>slow</id>
+      <properties>
+        <kvorum.excludedTags>!slow | nightly</kvorum.excludedTags>
+        <surefire.reportNameSuffix>slow</surefire.reportNameSuffix>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest names runs, slow or not. -->
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <kvorum.excludedTags>nightly</kvorum.excludedTags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Javadoc jars and kv-cli/target/kv.jar as well: see docs/installing.md. -->
       <id>release</id>
       <build>
         <plugins>
@@ -332,7 +463,12 @@
               <!-- The build needs no network for links. -->
               <detectJavaApiLink>false</detectJavaApiLink>
               <detectLinks>false</detectLinks>
+              <detectOfflineLinks>false</detectOfflineLinks>
               <notimestamp>true</notimestamp>
+              <additionalJOptions>
+                <option>-J-XX:TieredStopAtLevel=1</option>
+                <option>-J-XX:+UseSerialGC</option>
+              </additionalJOptions>
             </configuration>
             <executions>
               <execution>
@@ -340,6 +476,54 @@
                 <goals><goal>jar</goal></goals>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Beside release: signs, and makes deploy upload to Maven Central. See docs/releasing.md. -->
+      <id>central</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>publisher</id>
+                <goals><goal>enforce</goal></goals>
+                <configuration>
+                  <rules>
+                    <requireReleaseVersion/>
+                    <requireProperty><property>kvorum.url</property><regex>https://.+</regex></requireProperty>
+                    <requireProperty><property>kvorum.scm</property><regex>scm:.+</regex></requireProperty>
+                    <requireProperty><property>kvorum.developer.name</property><regex>.+</regex></requireProperty>
+                    <requireProperty><property>kvorum.developer.email</property><regex>.+@.+</regex></requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Reads MAVEN_GPG_KEY and MAVEN_GPG_PASSPHRASE from the environment. -->
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <configuration><signer>bc</signer></configuration>
+            <executions>
+              <execution>
+                <id>sign</id>
+                <goals><goal>sign</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+            <configuration>
+              <publishingServerId>central</publishingServerId>
+              <excludeArtifacts><artifact>kv-bench</artifact></excludeArtifacts>
+            </configuration>
           </plugin>
         </plugins>
       </build>
@@ -374,15 +558,27 @@
       </build>
     </profile>
     <profile>
-      <!-- The same tests, more tries, and those that are tagged nightly; all of them in the other
-           language too. -->
+      <!-- All tests, with new seeds and more tries, and in the other language too. -->
       <id>nightly</id>
       <properties>
         <kvorum.effort>10</kvorum.effort>
         <kvorum.excludedTags/>
         <kvorum.localeTag/>
         <kvorum.skipLocales>false</kvorum.skipLocales>
+        <kvorum.seed>random</kvorum.seed>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <kvorum.seed>${kvorum.seed}</kvorum.seed>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- The google-java-format that runs on JDK 17 does not run here; CI checks the format on 17. -->

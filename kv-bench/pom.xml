@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>kv-bench</artifactId>
@@ -17,6 +17,8 @@
   <properties>
     <kv.classpath.skip>true</kv.classpath.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.source.skip>true</maven.source.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
   <dependencies>
@@ -37,7 +39,6 @@
     <dependency><groupId>org.apache.commons</groupId><artifactId>commons-rng-sampling</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -59,7 +60,6 @@
             <configuration>
               <skip>${kv.classpath.skip}</skip>
               <includeScope>runtime</includeScope>
-              <pathSeparator>:</pathSeparator>
               <outputFile>${project.build.directory}/kv/dependencies</outputFile>
             </configuration>
           </execution>

@@ -4,19 +4,16 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- No parent: whoever imports this would get the versions of our tests and tools with it. -->
-  <groupId>io.kvorum</groupId>
+  <parent>
+    <groupId>io.kvorum</groupId>
+    <artifactId>kvorum</artifactId>
+    <version>${revision}</version>
+  </parent>
+
   <artifactId>kvorum-bom</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Kvorum BOM</name>
   <description>One version for all modules that a service may use.</description>
-  <licenses>
-    <license>
-      <name>Apache-2.0</name>
-      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
-    </license>
-  </licenses>
 
   <dependencyManagement>
     <dependencies>
@@ -32,11 +29,16 @@
   </dependencyManagement>
 
   <build>
-    <pluginManagement>
-      <plugins>
-        <!-- Finds nothing here, but mvn spotless:apply must know its name in each module. -->
-        <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.11.0</version></plugin>
-      </plugins>
-    </pluginManagement>
+    <plugins>
+      <plugin>
+        <!-- Only the list above is published. The parent's list would impose the versions of our
+             tests and tools on each project that imports this one. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <configuration>
+          <pomElements><dependencyManagement>interpolate</dependencyManagement></pomElements>
+        </configuration>
+      </plugin>
+    </plugins>
   </build>
 </project>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>kv-fsm</artifactId>
@@ -58,6 +58,8 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protocArtifact>com.google.protobuf:protoc:${protoc.version}:exe:${os.detected.classifier}</protocArtifact>
+          <!-- Sources that are generated anew would recompile this module and all on top of it. -->
+          <checkStaleness>true</checkStaleness>
         </configuration>
         <executions>
           <execution><goals><goal>compile</goal></goals></execution>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>kv-raft</artifactId>

@@ -20,7 +20,7 @@
 
   <properties>
     <java.version>17</java.version>
-    <kvorum.version>0.1.0-SNAPSHOT</kvorum.version>
+    <kvorum.version>0.3.0-SNAPSHOT</kvorum.version>
   </properties>
 
   <dependencyManagement>
@@ -81,4 +81,18 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Takes Kvorum from a folder that it was deployed to: -Dkvorum.repository=file:/path -->
+      <id>kvorum-repository</id>
+      <activation><property><name>kvorum.repository</name></property></activation>
+      <repositories>
+        <repository>
+          <id>kvorum</id>
+          <url>${kvorum.repository}</url>
+        </repository>
+      </repositories>
+    </profile>
+  </profiles>
 </project>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.kvorum</groupId>
     <artifactId>kvorum</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
     <relativePath>../../../pom.xml</relativePath>
   </parent>
 
@@ -55,7 +55,6 @@
             <configuration>
               <skip>${kv.classpath.skip}</skip>
               <includeScope>runtime</includeScope>
-              <pathSeparator>:</pathSeparator>
               <outputFile>${project.build.directory}/kv/dependencies</outputFile>
             </configuration>
           </execution>
