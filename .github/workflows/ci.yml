@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -24,15 +25,18 @@ jobs:
     name: JDK ${{ matrix.java }}
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # earlier releases are built from the history
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
           cache: maven
       - name: Build, test, smoke
-        run: .ci/run
-      - name: Jars as a release has them
-        run: mvn -B -ntp -Prelease -DskipTests package
+        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/run
+      - name: Take back the files of root
+        if: always()
+        run: sudo chown -R "$USER" . "$HOME/.m2"
       - name: Keep the test reports of a failure
         if: failure()
         uses: actions/upload-artifact@v4
@@ -41,4 +45,37 @@ jobs:
           path: |
             **/target/surefire-reports/
             target/ci/
+          if-no-files-found: ignore
+
+  # Developers' machines. The tests of power loss and of cut networks need Linux.
+  platforms:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 40
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    name: ${{ matrix.os }}
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: '17'
+          cache: maven
+      - name: The demo
+        run: ./kv demo
+      - name: Contracts, files, and the program of the README
+        run: >-
+          mvn -B -ntp -pl kv-testkit -am verify -Dsurefire.failIfNoSpecifiedTests=false
+          -Dtest='*ContractTest,*Platform*Test,DirectoryLockTest,ReadmeTest'
+      - name: Keep the test reports of a failure
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-${{ matrix.os }}
+          path: '**/target/surefire-reports/'
           if-no-files-found: ignore

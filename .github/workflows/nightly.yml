@@ -1,6 +1,6 @@
 name: nightly
 
-# Ten times the tries, the whole crash matrices, and the tests that are too long for each push.
+# New seeds, ten times the tries, the whole crash matrices, and the tests that are too long for each push.
 on:
   schedule:
     - cron: '17 1 * * *'
@@ -20,15 +20,18 @@ jobs:
     name: ${{ matrix.module }}
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # earlier releases are built from the history
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
           java-version: '17'
           cache: maven
-      - name: Build
-        run: mvn -B -ntp -DskipTests install
       - name: Test
-        run: mvn -B -ntp -Pnightly -pl ${{ matrix.module }} verify
+        run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/nightly ${{ matrix.module }}
+      - name: Take back the files of root
+        if: always()
+        run: sudo chown -R "$USER" . "$HOME/.m2"
       - name: Keep the test reports of a failure
         if: failure()
         uses: actions/upload-artifact@v4
@@ -47,6 +50,8 @@ jobs:
           distribution: temurin
           java-version: '17'
           cache: maven
+      - name: Build, with the analysis of the benchmark peers too
+        run: mvn -B -ntp -Ppeers process-classes
       - name: An hour of faults
         run: ./kv chaos --minutes 60 --dir target/chaos
       - name: Keep the data and logs of a failure
