@@ -8,11 +8,14 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.testkit.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -119,6 +122,29 @@ final class CheckTest {
     flip(manifest, 30);
     Run broken = Run.of("check", data.toString());
     assertThat(broken.out()).contains(": broken: " + manifest + " is damaged").contains("sound");
+    assertThat(broken.code()).isEqualTo(BROKEN);
+  }
+
+  @Test
+  void further_groups_and_raft_logs_are_checked() throws IOException {
+    Path data;
+    try (LocalCluster cluster = LocalCluster.start(dir, 1)) {
+      KvGroup group = cluster.awaitLeader().groups().add("a", cluster.group());
+      String unused = group.awaitLeader(Duration.ofSeconds(30));
+      for (int i = 0; i < 25; i++) {
+        group.kv().put(("k" + i).getBytes(UTF_8), "v".repeat(1000).getBytes(UTF_8));
+      }
+      data = cluster.directory("n1");
+    }
+    Path further = data.resolve("groups/a");
+    Run sound = Run.of("check", data.toString());
+    assertThat(sound.out()).contains(further.resolve("store") + ": sound, 25 keys");
+    assertThat(sound.code()).isEqualTo(SOUND);
+
+    Path log = find(further, path -> path.getFileName().toString().startsWith("log_")).get(0);
+    flip(log, 20);
+    Run broken = Run.of("check", data.toString());
+    assertThat(broken.out()).contains(log + " is damaged");
     assertThat(broken.code()).isEqualTo(BROKEN);
   }
 

@@ -62,7 +62,7 @@ record KeptGroups(
 
   @Override
   public Moment moment() {
-    return sharding.moment();
+    return sharding.moment(Deadline.after(timeout));
   }
 
   @Override

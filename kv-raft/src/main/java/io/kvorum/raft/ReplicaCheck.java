@@ -5,6 +5,8 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.checkpoint.CheckpointCheck;
+import io.kvorum.raft.host.NodeSettings;
+import io.kvorum.raft.log.RaftLogTail;
 import io.kvorum.raft.parts.PartsCheck;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
@@ -15,12 +17,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
- * Verifies the data directory of a replica that is not running. It compares both stores, all
- * finished checkpoints and the parts of large values with the specification of their bytes, and
- * changes nothing. It does not read the Raft log; the start of a replica does that.
+ * Verifies the data directory of a replica that is not running. It compares the stores, finished
+ * checkpoints and Raft logs of all its groups, and the parts of large values, with the
+ * specification of their bytes. It changes nothing.
  *
  * <pre>{@code
  * for (ReplicaCheck.Part part : ReplicaCheck.check(dir)) { // the replica is closed
@@ -36,7 +37,8 @@ public final class ReplicaCheck {
 
   /**
    * The result for one part of the data directory. That for {@code parts/}, which holds bytes of
-   * large values, counts them as keys, and as versions those that no value uses.
+   * large values, counts them as keys, and as versions those that no value uses. A Raft log has a
+   * result only if it is damaged.
    */
   public record Part(Path path, StoreCheck.Report report) {}
 
@@ -62,12 +64,19 @@ public final class ReplicaCheck {
         Path path = dir.resolve(store);
         parts.add(part(path, () -> store(path)));
       }
-      for (Path checkpoint : checkpoints(dir.resolve("raft"))) {
-        parts.add(part(checkpoint, () -> checkpoint(checkpoint)));
+      parts.addAll(raft(dir));
+      List<Path> stores = new ArrayList<>(List.of(dir.resolve("store")));
+      for (Path group : DurableFiles.list(dir.resolve("groups"))) {
+        if (Files.isDirectory(group.resolve("store")) || Files.exists(group.resolve("IDENTITY"))) {
+          Path store = group.resolve("store");
+          stores.add(store);
+          parts.add(part(store, () -> store(store)));
+          parts.addAll(raft(group));
+        }
       }
       Path large = dir.resolve("parts");
       if (Files.isDirectory(large)) {
-        parts.add(part(large, () -> large(dir, large)));
+        parts.add(part(large, () -> large(large, stores)));
       }
       return parts;
     } catch (IOException e) {
@@ -92,13 +101,8 @@ public final class ReplicaCheck {
   }
 
   /* All groups of the node share them. */
-  private static StoreCheck.Report large(Path dir, Path large) {
+  private static StoreCheck.Report large(Path large, List<Path> stores) {
     try {
-      List<Path> stores = new ArrayList<>(List.of(dir.resolve("store")));
-      for (Path group : DurableFiles.list(dir.resolve("groups"))) {
-        stores.add(group.resolve("store"));
-      }
-      stores.removeIf(store -> !Files.isDirectory(store));
       return PartsCheck.check(large, stores);
     } catch (IOException | InvalidArgumentException e) {
       return broken(e);
@@ -120,13 +124,19 @@ public final class ReplicaCheck {
   }
 
   /* Ratis keeps what belongs to a group in a directory named by its id. */
-  private static List<Path> checkpoints(Path raft) throws IOException {
-    List<Path> found = new ArrayList<>();
-    try (Stream<Path> groups = Files.list(raft)) {
-      for (Path group : groups.sorted().toList()) {
-        found.addAll(CheckpointCheck.checkpoints(group.resolve("sm")));
+  private static List<Part> raft(Path dir) throws IOException {
+    List<Part> parts = new ArrayList<>();
+    for (Path group : DurableFiles.list(dir.resolve("raft"))) {
+      for (Path checkpoint : CheckpointCheck.checkpoints(group.resolve("sm"))) {
+        parts.add(part(checkpoint, () -> checkpoint(checkpoint)));
+      }
+      Path log = group.resolve("current");
+      try {
+        RaftLogTail.Result unused = RaftLogTail.verify(log, 2 * NodeSettings.MAX_VALUE_BYTES);
+      } catch (StoreCorruptException | InvalidArgumentException e) {
+        parts.add(new Part(log, broken(e)));
       }
     }
-    return found;
+    return parts;
   }
 }

@@ -8,8 +8,15 @@ import io.kvorum.api.LargeReference;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.fsm.wire.Part;
 import io.kvorum.fsm.wire.UploadState;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** What a store refers to of the bytes that are kept beside the log. Any thread. */
@@ -68,6 +75,45 @@ public final class PartReads {
       }
       from = upload + 1; // past its chunks
     }
+  }
+
+  /** The state records of a store, open or closed. */
+  public interface Records {
+    void forEach(KeyRange range, BiConsumer<byte[], byte[]> visitor);
+  }
+
+  /** The keys, in order, of which a version needs one of these parts. */
+  public static List<byte[]> keys(Records store, Set<Part> parts) {
+    Set<Long> uploads = new HashSet<>();
+    store.forEach(
+        records(),
+        (key, value) -> {
+          if (part(key, value).filter(parts::contains).isPresent()) {
+            uploads.add(RecordKeys.uploadOf(key));
+          }
+        });
+    SortedSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+    store.forEach(
+        RecordKeys.all(RecordKeys.LARGE_VERSION),
+        (key, value) -> {
+          if (uploads.contains(ByteBuffer.wrap(value).getLong())) {
+            keys.add(RecordKeys.userKeyOfLargeVersion(key));
+          }
+        });
+    return List.copyOf(keys);
+  }
+
+  /** The same for a store that is open. */
+  public static List<byte[]> keys(CheckpointableStore store, Set<Part> parts) {
+    return keys(
+        (range, visitor) -> {
+          try (RecordCursor records = store.openRecords(range)) {
+            while (records.next()) {
+              visitor.accept(records.key(), records.value());
+            }
+          }
+        },
+        parts);
   }
 
   /** The state records that refer to parts, and those of the uploads that they belong to. */

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  * The bytes of large values in backups: each backup has a directory with the parts that its store
  * refers to, named by their hashes.
  */
-final class BackupParts {
+public final class BackupParts {
 
   private static final String DIRECTORY = "parts";
 
@@ -124,9 +124,12 @@ final class BackupParts {
     return false;
   }
 
-  /** The directories with parts of a folder of backups, and of the commits beside them. */
-  static List<Path> in(Path folder) throws IOException {
-    List<Path> found = new ArrayList<>();
+  /** The directories with parts of a backup, or of a folder of backups of one group or of all. */
+  public static List<Path> in(Path folder) throws IOException {
+    List<Path> found = new ArrayList<>(List.of(directory(folder)));
+    for (Path group : Moment.areIn(folder) ? Moment.foldersIn(folder) : List.<Path>of()) {
+      found.addAll(in(group));
+    }
     for (Path backup : CheckpointExport.copies(folder)) {
       found.add(0, directory(backup)); // the newest first
     }
@@ -157,6 +160,20 @@ final class BackupParts {
   /** Where the parts are that the commits in a log file refer to; missing if there are none. */
   static Path directory(LogFile log) {
     return log.path().resolveSibling(log.path().getFileName() + "." + DIRECTORY);
+  }
+
+  /** The bytes of a part, from the first directory that has them unchanged. */
+  public static Optional<byte[]> find(Part part, List<Path> directories) throws IOException {
+    for (Path directory : directories) {
+      Path file = directory.resolve(part.sha256());
+      if (Files.exists(file) && Files.size(file) == part.length()) {
+        byte[] content = Files.readAllBytes(file);
+        if (Part.of(ByteBuffer.wrap(content)).equals(part)) {
+          return Optional.of(content);
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** The bytes of a part, from the first directory that has it. */

@@ -43,6 +43,15 @@ public final class RaftLogTail {
    * @throws StoreFailedException if it cannot be read or cut
    */
   public static Result check(Path directory, int maxEntryBytes) {
+    return scan(directory, maxEntryBytes, true);
+  }
+
+  /** As {@link #check}, but changes nothing: a torn last write stays. */
+  public static Result verify(Path directory, int maxEntryBytes) {
+    return scan(directory, maxEntryBytes, false);
+  }
+
+  private static Result scan(Path directory, int maxEntryBytes, boolean settles) {
     try {
       List<Segment> segments = segments(directory);
       if (segments.isEmpty()) {
@@ -52,7 +61,7 @@ public final class RaftLogTail {
       long first = segments.get(0).start();
       Result result = new Result(new LogRange(first, first - 1), 0);
       for (Segment segment : segments) {
-        result = check(segment, maxEntryBytes); // only the last one can be cut
+        result = scan(segment, maxEntryBytes, settles); // only the last one can be cut
       }
       return new Result(new LogRange(first, result.range().last()), result.cutBytes());
     } catch (IOException e) {
@@ -98,7 +107,8 @@ public final class RaftLogTail {
     }
   }
 
-  private static Result check(Segment segment, int maxEntryBytes) throws IOException {
+  private static Result scan(Segment segment, int maxEntryBytes, boolean settles)
+      throws IOException {
     byte[] bytes = Files.readAllBytes(segment.file());
     SegmentScan.Verdict verdict = new SegmentScan(bytes, maxEntryBytes).run();
     if (verdict.end() == SegmentScan.End.TOO_LONG) {
@@ -132,7 +142,9 @@ public final class RaftLogTail {
           "a record does not verify, and it is no write that was interrupted");
     }
     long cut = verdict.end() == SegmentScan.End.TORN ? bytes.length - (long) verdict.offset() : 0;
-    settle(segment.file(), cut, verdict);
+    if (settles) {
+      settle(segment.file(), cut, verdict);
+    }
     return new Result(new LogRange(segment.start(), segment.start() + verdict.records() - 1), cut);
   }
 

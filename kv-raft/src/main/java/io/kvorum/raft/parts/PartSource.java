@@ -11,6 +11,7 @@ import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerRequest;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -58,9 +59,10 @@ public final class PartSource {
    *
    * @param content null: nobody gave it
    * @param isLost whether so many do not have it that no majority can have had it
+   * @param isNowhere whether all have answered that they lack it
    * @param why nobody gave it
    */
-  private record Answer(byte @Nullable [] content, boolean isLost, String why) {
+  private record Answer(byte @Nullable [] content, boolean isLost, boolean isNowhere, String why) {
 
     UnavailableException failure() {
       return new UnavailableException(
@@ -91,6 +93,23 @@ public final class PartSource {
       }
     }
     return content;
+  }
+
+  /**
+   * The bytes of a part, for a backup; empty if every member has answered that it lacks them.
+   *
+   * @throws UnavailableException if a member that may have them did not answer
+   */
+  public Optional<byte[]> find(Part part, Deadline deadline) {
+    byte[] here = node.store().read(part);
+    if (here != null) {
+      return Optional.of(here);
+    }
+    Answer answer = askOthers(part, deadline);
+    if (answer.content() == null && !answer.isNowhere()) {
+      throw answer.failure();
+    }
+    return Optional.ofNullable(answer.content());
   }
 
   /** Whether this node has a file for the part; it may be damaged. */
@@ -137,7 +156,7 @@ public final class PartSource {
         } else {
           byte[] content = found.content().toByteArray();
           NodeParts.compare(part, ByteBuffer.wrap(content));
-          return new Answer(content, false, "");
+          return new Answer(content, false, false, "");
         }
       } catch (CompletionException e) {
         failures.put(member, CompletionCause.reason(e));
@@ -147,6 +166,7 @@ public final class PartSource {
     }
     // A majority of the group had it. With this node in it, at least so many of the others did.
     int holders = (asked.size() + 1) / 2;
-    return new Answer(null, without > asked.size() - holders, failures.toString());
+    return new Answer(
+        null, without > asked.size() - holders, without == asked.size(), failures.toString());
   }
 }

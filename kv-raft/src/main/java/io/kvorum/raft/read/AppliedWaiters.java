@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.read;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
@@ -15,6 +18,7 @@ public final class AppliedWaiters {
 
   private final RisingLevel<LogPosition> positions;
   private final RisingLevel<Long> timestamps;
+  private final AtomicReference<Commit> last;
 
   /**
    * @param lastCommitTs the store's, at that position
@@ -22,6 +26,12 @@ public final class AppliedWaiters {
   public AppliedWaiters(LogPosition applied, long lastCommitTs) {
     positions = new RisingLevel<>(applied, LogPosition::index);
     timestamps = new RisingLevel<>(lastCommitTs, Long::longValue);
+    last = new AtomicReference<>(new Commit(lastCommitTs, applied));
+  }
+
+  /** The applied position, and the last commit timestamp at exactly that position. */
+  public Commit last() {
+    return Objects.requireNonNull(last.get());
   }
 
   /** What can be read here. */
@@ -46,6 +56,9 @@ public final class AppliedWaiters {
 
   /** Everything up to here can be read now. What is lower than before is ignored. */
   public void advance(LogPosition position, long lastCommitTs) {
+    last.accumulateAndGet(
+        new Commit(lastCommitTs, position),
+        (old, next) -> next.position().isAfter(old.position()) ? next : old);
     timestamps.advance(lastCommitTs); // first: who waited for the position asks for it
     positions.advance(position);
   }

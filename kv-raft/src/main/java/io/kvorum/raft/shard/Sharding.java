@@ -222,10 +222,9 @@ public final class Sharding {
   /**
    * A moment that is the same in all groups, and at which the routes were what the groups held.
    *
-   * @throws UnavailableException if there is none within the timeout of calls
+   * @throws UnavailableException if there is none before the deadline
    */
-  public Moment moment() {
-    Deadline deadline = Deadline.after(timeout);
+  public Moment moment(Deadline deadline) {
     while (true) {
       RouteTable before = newest(deadline);
       long firstTs = find(first.readPoints(), deadline);
