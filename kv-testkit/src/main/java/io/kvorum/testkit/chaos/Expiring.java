@@ -7,7 +7,9 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.testkit.history.BasicKv;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 
 /**
@@ -30,6 +32,10 @@ final class Expiring implements Client {
   private final Replicas replicas;
   private final Random random;
   private final List<Value> written = new ArrayList<>();
+
+  /* When a read first found a value after its end. Without a leader the group's time stands still. */
+  private final Map<Value, Long> overdue = new HashMap<>();
+
   private int count;
 
   Expiring(String prefix, Replicas replicas, Random random) {
@@ -51,12 +57,13 @@ final class Expiring implements Client {
     return true;
   }
 
-  private static void check(Value value, BasicKv kv) {
+  private void check(Value value, BasicKv kv) {
     long asked = System.currentTimeMillis();
     boolean found = kv.get(value.key(), ReadOptions.linearizable()) != null;
     long answered = System.currentTimeMillis();
     if (found
-        ? asked > value.endMillis() + LATE_MILLIS
+        ? asked > value.endMillis()
+            && asked > overdue.computeIfAbsent(value, first -> answered) + LATE_MILLIS
         : answered < value.endMillis() - EARLY_MILLIS) {
       throw new AssertionError(
           new String(value.key(), UTF_8)

@@ -3,7 +3,6 @@ package io.kvorum.testkit.process;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -63,12 +62,11 @@ final class Relay implements AutoCloseable {
       throws IOException, InterruptedException {
     try {
       InputStream in = from.getInputStream();
-      OutputStream out = to.getOutputStream();
       byte[] buffer = new byte[BUFFER_BYTES];
       for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
         direction.travel();
         if (direction.epoch() == epoch) {
-          out.write(buffer, 0, count);
+          to.getOutputStream().write(buffer, 0, count);
         }
       }
     } finally {
