@@ -31,8 +31,6 @@ import io.kvorum.raft.host.Member;
 import io.kvorum.raft.host.NodeSettings;
 import io.kvorum.raft.host.RaftPort;
 import io.kvorum.raft.kv.NodeTransactions;
-import io.kvorum.raft.member.Identities;
-import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.shard.Sharding;
 import io.kvorum.raft.tls.Speaker;
 import io.kvorum.store.ArgumentChecks;
@@ -83,7 +81,7 @@ public final class KvGroups {
   private final Host host;
   private final RaftPort port;
   private final GroupReplica first;
-  private final Identities nodes;
+
   private final Sharding sharding;
   private final Object changes = new Object();
   private final ExecutorService askedByOthers;
@@ -95,9 +93,7 @@ public final class KvGroups {
     this.host = host;
     this.port = port;
     this.first = first;
-    this.nodes =
-        new Identities(
-            first.server().group(), first.membership()::addresses, port.first().links()::ask);
+
     this.askedByOthers =
         Executors.newFixedThreadPool(
             THREADS_FOR_OTHERS,
@@ -126,7 +122,7 @@ public final class KvGroups {
 
   /** Why somebody is none of the nodes, which are the members of the first group. */
   Optional<String> objection(Speaker speaker) {
-    return nodes.objection(new PeerRequest.Clock(), speaker);
+    return port.first().identities().whyNoMember(speaker);
   }
 
   /** Starts those that the directory holds; one that fails says so itself. */

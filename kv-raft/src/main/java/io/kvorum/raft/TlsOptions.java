@@ -2,6 +2,8 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.tls.AccessRule;
+import io.kvorum.raft.tls.Right;
 import io.kvorum.raft.tls.Tls;
 import io.kvorum.raft.tls.Transport;
 import io.kvorum.store.ArgumentChecks;
@@ -18,13 +20,18 @@ import javax.net.ssl.X509TrustManager;
  * Hand it to {@link KvNode.Builder#tls}.
  *
  * <pre>{@code
- * TlsOptions tls = TlsOptions.pem(certificate, key, authorities);
+ * TlsOptions tls = TlsOptions.pem(certificate, key, authorities).allowJoin("*.kv.example.com");
  * KvNode.Builder replica = KvNode.builder().tls(tls); // and its group, as without TLS
  * }</pre>
  *
  * <p>A certificate must have the host of its replica, as the group names it, as a subject
- * alternative name. The authority must be one that certifies the replicas of this group and nobody
- * else, because every process that it certifies for a member's host can speak as that member.
+ * alternative name. A certificate for a member's host can speak as that member, and has all rights
+ * until the member is removed.
+ *
+ * <p>The {@code allow} methods form the access rule for all other certificates. Each adds hosts: a
+ * name, an IP address, {@code *.domain} for the names one label below a domain, or {@code *} for
+ * every certificate. Give all replicas the same rule. <b>Without a rule every certificate of the
+ * authorities may join</b>, and the start logs a warning.
  *
  * <p>One instance serves all nodes of a process. Thread-safe.
  */
@@ -32,10 +39,12 @@ public final class TlsOptions {
 
   private final Tls tls;
   private final boolean isOptional;
+  private final AccessRule rule;
 
-  private TlsOptions(Tls tls, boolean isOptional) {
+  private TlsOptions(Tls tls, boolean isOptional, AccessRule rule) {
     this.tls = tls;
     this.isOptional = isOptional;
+    this.rule = rule;
   }
 
   /**
@@ -53,7 +62,7 @@ public final class TlsOptions {
     ArgumentChecks.notNull(certificate, "certificate");
     ArgumentChecks.notNull(key, "key");
     ArgumentChecks.notNull(authorities, "authorities");
-    return new TlsOptions(Tls.ofFiles(certificate, key, authorities), false);
+    return new TlsOptions(Tls.ofFiles(certificate, key, authorities), false, AccessRule.UNSET);
   }
 
   /**
@@ -69,7 +78,8 @@ public final class TlsOptions {
     return new TlsOptions(
         Tls.of(
             first(keys, X509ExtendedKeyManager.class), first(authorities, X509TrustManager.class)),
-        false);
+        false,
+        AccessRule.UNSET);
   }
 
   private static <T> T first(Object[] managers, Class<T> kind) {
@@ -96,11 +106,53 @@ public final class TlsOptions {
    * open as before.
    */
   public TlsOptions optional() {
-    return new TlsOptions(tls, true);
+    return new TlsOptions(tls, true, rule);
+  }
+
+  /**
+   * Returns these options with hosts at which a replica may join, or to which a member may move. It
+   * then has all rights. A call without hosts sets a rule that adds none.
+   *
+   * @throws InvalidArgumentException if a host is not written as the class describes
+   */
+  public TlsOptions allowJoin(String... hosts) {
+    return allow(Right.JOIN, hosts);
+  }
+
+  /**
+   * Returns these options with hosts whose certificates may read all data and take backups.
+   *
+   * @throws InvalidArgumentException if a host is not written as the class describes
+   */
+  public TlsOptions allowRead(String... hosts) {
+    return allow(Right.READ, hosts);
+  }
+
+  /**
+   * Returns these options with hosts whose certificates may read and write all data.
+   *
+   * @throws InvalidArgumentException if a host is not written as the class describes
+   */
+  public TlsOptions allowWrite(String... hosts) {
+    return allow(Right.WRITE, hosts);
+  }
+
+  /**
+   * Returns these options with hosts whose certificates may read, write, and change members,
+   * leaders and routes.
+   *
+   * @throws InvalidArgumentException if a host is not written as the class describes
+   */
+  public TlsOptions allowAdmin(String... hosts) {
+    return allow(Right.ADMIN, hosts);
+  }
+
+  TlsOptions allow(Right right, String... hosts) {
+    return new TlsOptions(tls, isOptional, rule.allowing(right, hosts));
   }
 
   /** How connections are made; for Kvorum's own modules. */
   public Transport transport() {
-    return new Transport(tls, isOptional);
+    return new Transport(tls, isOptional, rule);
   }
 }

@@ -2,6 +2,7 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.tls.Right;
 import io.kvorum.store.ArgumentChecks;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -10,6 +11,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,10 +23,14 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <pre>
- * cert       {@link TlsOptions#pem certificate} of this process
- * key        key of the certificate
- * ca         certificates of the authorities that are trusted
- * optional   true while the group changes over, see {@link TlsOptions#optional}
+ * cert          {@link TlsOptions#pem certificate} of this process
+ * key           key of the certificate
+ * ca            certificates of the authorities that are trusted
+ * optional      true while the group changes over, see {@link TlsOptions#optional}
+ * allow-join    hosts with commas between them, or none, see {@link TlsOptions#allowJoin}
+ * allow-read    the same for {@link TlsOptions#allowRead}
+ * allow-write   the same for {@link TlsOptions#allowWrite}
+ * allow-admin   the same for {@link TlsOptions#allowAdmin}
  * </pre>
  */
 public final class TlsProperties {
@@ -39,15 +45,17 @@ public final class TlsProperties {
    *
    * @param prefix of the names, for example {@code --tls-} or {@code kvorum.tls.}
    * @param values gives the value of a full name; null or blank when there is none
-   * @throws InvalidArgumentException if only some of the files are named, and as {@link
-   *     TlsOptions#pem} does
+   * @throws InvalidArgumentException if only some of the files are named, if an access rule is
+   *     malformed or comes without them, and as {@link TlsOptions#pem} does
    */
   public static Optional<TlsOptions> read(
       String prefix, Function<String, @Nullable String> values) {
     ArgumentChecks.notNull(prefix, "prefix");
     ArgumentChecks.notNull(values, "values");
     List<String> missing = NAMES.stream().filter(n -> value(prefix, n, values).isEmpty()).toList();
-    if (missing.size() == NAMES.size()) {
+    List<Right> ruled =
+        Stream.of(Right.values()).filter(r -> !value(prefix, name(r), values).isEmpty()).toList();
+    if (missing.size() == NAMES.size() && ruled.isEmpty()) {
       return Optional.empty();
     } else if (!missing.isEmpty()) {
       throw new InvalidArgumentException(
@@ -59,7 +67,26 @@ public final class TlsProperties {
     TlsOptions options =
         TlsOptions.pem(
             file(prefix, "cert", values), file(prefix, "key", values), file(prefix, "ca", values));
+    for (Right right : ruled) {
+      try {
+        options = options.allow(right, hosts(value(prefix, name(right), values)));
+      } catch (InvalidArgumentException e) {
+        throw new InvalidArgumentException(prefix + name(right) + ": " + e.getMessage());
+      }
+    }
     return Optional.of(isOptional(prefix, values) ? options.optional() : options);
+  }
+
+  private static String name(Right right) {
+    return "allow-" + right.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static String[] hosts(String list) {
+    return list.equalsIgnoreCase("none")
+        ? new String[0]
+        : Stream.of(list.split("[,\\s]+", -1))
+            .filter(host -> !host.isEmpty())
+            .toArray(String[]::new);
   }
 
   private static String value(

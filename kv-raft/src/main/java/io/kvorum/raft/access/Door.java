@@ -6,9 +6,11 @@ import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerGrammar;
 import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.peer.Refusal;
+import io.kvorum.raft.tls.Right;
 import io.kvorum.raft.tls.Speaker;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.ratis.statemachine.StateMachine;
@@ -17,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A group of this node whose door is open to all nodes, whether or not they have a replica of it,
- * and also takes calls that are not about its replica alone.
+ * and to others as far as the access rule says. It also takes calls that are not about its replica
+ * alone.
  *
  * @param calls answers the body of a call, with a future that never fails; null: it is for the
  *     group
@@ -28,9 +31,6 @@ public record Door(
     Function<ByteString, @Nullable CompletableFuture<ByteString>> calls,
     Function<Speaker, Optional<String>> nodes)
     implements HostedGroup {
-
-  /** To the group, which knows only its own members, it need not prove more. */
-  private static final Speaker NODE = new Speaker(null);
 
   @Override
   public StateMachine stateMachine() {
@@ -50,9 +50,15 @@ public record Door(
     } catch (IOException e) {
       return group.answer(message, speaker); // which says what is wrong with it
     }
-    boolean saysWho =
-        request instanceof PeerRequest.Greeting || request instanceof PeerRequest.TermProbe;
-    Optional<String> objection = saysWho ? Optional.empty() : nodes.apply(speaker);
+    if (request instanceof PeerRequest.TermProbe) {
+      return group.answer(message, speaker);
+    } else if (request instanceof PeerRequest.Greeting) {
+      boolean isNode = nodes.apply(speaker).isEmpty(); // which may join each group
+      return group.answer(
+          message, isNode ? new Speaker(speaker.hosts(), Set.of(Right.JOIN)) : speaker);
+    }
+    Optional<String> objection =
+        NeededRight.isHeld(request, speaker) ? Optional.empty() : nodes.apply(speaker);
     ByteString content =
         request instanceof PeerRequest.Call call ? call.content() : ByteString.EMPTY;
     CompletableFuture<ByteString> answer = null;
@@ -63,9 +69,10 @@ public record Door(
       }
       answer = calls.apply(content);
     }
+    // To the group, which knows only its own members, it need not prove more.
     return answer != null
         ? answer.thenApply(result -> PeerGrammar.encode(new PeerAnswer.Result(result)))
-        : group.answer(message, saysWho || objection.isPresent() ? speaker : NODE);
+        : group.answer(message, objection.isPresent() ? speaker : Speaker.TRUSTED);
   }
 
   private static boolean isOurs(ByteString call) {

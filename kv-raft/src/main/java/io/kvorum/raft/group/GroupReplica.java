@@ -178,7 +178,7 @@ public final class GroupReplica {
             state.clock(),
             settings.retention(),
             state.events()::broken);
-    Identities identities = new Identities(server.group(), membership::addresses, links::ask);
+    Identities identities = seat.identities();
     seat.port().connect(server.group(), greetings, identities);
     this.admission = seat.admission();
     this.admitting =

@@ -94,7 +94,11 @@ final class PeerService {
       } else if (request instanceof PeerRequest.TermProbe probe) {
         answer = CompletableFuture.completedFuture(term(probe.asker()));
       } else if (request instanceof PeerRequest.Greeting greeting) {
-        answer = CompletableFuture.completedFuture(greetings.answer(greeting));
+        answer =
+            CompletableFuture.completedFuture(
+                identities.isOutsider(greeting, speaker)
+                    ? greetings.answerOutsider()
+                    : greetings.answer(greeting));
       } else if (request instanceof PeerRequest.Clock) {
         answer =
             CompletableFuture.completedFuture(

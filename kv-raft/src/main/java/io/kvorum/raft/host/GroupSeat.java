@@ -2,6 +2,7 @@
 package io.kvorum.raft.host;
 
 import io.kvorum.raft.member.Admission;
+import io.kvorum.raft.member.Identities;
 import io.kvorum.raft.peer.PeerLinks;
 import io.kvorum.raft.server.GroupMembers;
 import io.kvorum.raft.server.GroupServer;
@@ -22,4 +23,5 @@ public record GroupSeat(
     GroupMembers members,
     PeerLinks links,
     Roster roster,
-    Admission admission) {}
+    Admission admission,
+    Identities identities) {}

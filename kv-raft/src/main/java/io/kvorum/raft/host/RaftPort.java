@@ -6,6 +6,7 @@ import io.kvorum.raft.member.Admissions;
 import io.kvorum.raft.member.Greetings;
 import io.kvorum.raft.member.GuardedServices;
 import io.kvorum.raft.member.Identities;
+import io.kvorum.raft.member.KnownMembers;
 import io.kvorum.raft.member.PortGuard;
 import io.kvorum.raft.peer.Keepalive;
 import io.kvorum.raft.peer.PeerAnswer;
@@ -59,6 +60,7 @@ public final class RaftPort {
   private final Followers followers;
   private final Heartbeats heartbeats;
   private final GroupSeat first;
+  private final Runnable releaseHost;
   private final ClientId client = ClientId.randomId();
 
   /* The groups by their ids, and what tells their messages apart. */
@@ -129,6 +131,8 @@ public final class RaftPort {
                     : hosted.answer(request, speaker));
     Parameters parameters = new Parameters();
     Transport transport = settings.transport();
+    this.releaseHost = transport.serve(settings.self().host());
+    AutoCloseable unusedToo = opened.add(releaseHost::run);
     Dialling dialling = transport.dialling();
     Appenders.guard(parameters, hosted.admissions(), dialling);
     Appenders.tell(parameters, followers);
@@ -179,7 +183,10 @@ public final class RaftPort {
   private GroupSeat seat(
       GroupServer server, GroupMembers members, PeerLinks links, Admission admission) {
     Roster roster = new Roster(server, members, followers, links);
-    return new GroupSeat(this, server, members, links, roster, admission);
+    KnownMembers known =
+        new KnownMembers(
+            server.group(), members::voters, server::isElected, admission::isComplete, links::ask);
+    return new GroupSeat(this, server, members, links, roster, admission, new Identities(known));
   }
 
   /**
@@ -248,6 +255,7 @@ public final class RaftPort {
 
   /** Ends all groups, and listens no more. */
   public void close() throws IOException {
+    releaseHost.run();
     heartbeats.close();
     raft.close();
   }

@@ -83,6 +83,12 @@ public final class Greetings {
         term(), memory.remembers(), outdated, together, memory.isAfterRemoval(), clock.ownMillis());
   }
 
+  /** Answers a replica that is no member and may not become one, and keeps nothing of it. */
+  public PeerAnswer answerOutsider() {
+    return new PeerAnswer.Acquainted(
+        term(), memory.remembers(), false, false, memory.isAfterRemoval(), clock.ownMillis());
+  }
+
   /** What this host's clock shows. */
   public long ownMillis() {
     return clock.ownMillis();

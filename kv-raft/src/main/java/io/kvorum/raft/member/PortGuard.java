@@ -3,6 +3,7 @@ package io.kvorum.raft.member;
 
 import io.kvorum.raft.tls.Complaints;
 import io.kvorum.raft.tls.Newcomer;
+import io.kvorum.raft.tls.Right;
 import io.kvorum.raft.tls.Speaker;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -25,7 +26,6 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +49,7 @@ public final class PortGuard implements ServerInterceptor {
     /* Whether this is a member that the speaker may speak for. */
     boolean isFrom(ByteString claimed, Speaker speaker) {
       String name = claimed.toStringUtf8();
-      return greetings.knows(name) && identities.isThat(name, speaker);
+      return speaker.isProven() ? identities.isThat(name, speaker) : greetings.knows(name);
     }
   }
 
@@ -154,8 +154,7 @@ public final class PortGuard implements ServerInterceptor {
 
     private final Attributes connection;
     private final Speaker speaker;
-    private ByteString believed = ByteString.EMPTY; // the name that the last messages claimed
-    private @Nullable Connected inGroup; // of which the last messages were
+
     private boolean known;
     private boolean isStranger;
 
@@ -164,34 +163,42 @@ public final class PortGuard implements ServerInterceptor {
       this.speaker = Speaker.of(connection);
     }
 
-    /* By its certificate a member is known before it says anything. */
+    /* By its certificate a member or a client is known before it says anything. */
     void begin() {
       Newcomer.calls(connection);
-      if (PortGuard.this.isMember(speaker)) {
+      if (speaker.isProven() && (speaker.may(Right.READ) || PortGuard.this.isMember(speaker))) {
         isKnown();
       }
     }
 
     private void isKnown() {
-      known = true;
-      Newcomer.isKnown(connection);
+      if (!known) {
+        known = true;
+        Newcomer.isKnown(connection);
+      }
     }
 
+    /* Asked for each message: a stream may outlast a removal. */
     boolean isMember(RaftRpcRequestProto request) {
       ByteString claimed = request.getRequestorId();
       Connected now = groups.get(request.getRaftGroupId().getId());
       if (now == null || claimed.isEmpty()) {
         return false;
-      } else if (!now.equals(inGroup) || !claimed.equals(believed)) {
-        if (!now.isFrom(claimed, speaker)) {
-          isStranger = true;
-          return false;
-        }
-        believed = claimed;
-        inGroup = now;
-        isKnown();
+      } else if (!now.isFrom(claimed, speaker)) {
+        isStranger = true;
+        return false;
       }
+      isKnown();
       return true;
+    }
+
+    /* It changes nothing. Ratis says no, and the leader adds that the sender was removed. */
+    boolean isPreVoteOfOutsider(RequestVoteRequestProto vote) {
+      Connected group = groups.get(vote.getServerRequest().getRaftGroupId().getId());
+      return vote.getPreVote()
+          && speaker.isProven()
+          && group != null
+          && group.identities.isUnknown(vote.getServerRequest().getRequestorId().toStringUtf8());
     }
 
     /* Of Kvorum's own service, which looks itself at what is said. */
@@ -211,7 +218,7 @@ public final class PortGuard implements ServerInterceptor {
           && admissions.of(part.getServerRequest()).mayFollow(part.getLeaderTerm());
     } else if (message instanceof RequestVoteRequestProto vote) {
       Admission admission = admissions.of(vote.getServerRequest());
-      return caller.isMember(vote.getServerRequest())
+      return (caller.isPreVoteOfOutsider(vote) || caller.isMember(vote.getServerRequest()))
           && admission.hasAsked(vote.getServerRequest().getRequestorId().toStringUtf8())
           && (vote.getPreVote()
               ? admission.mayEncourage(vote.getCandidateTerm())

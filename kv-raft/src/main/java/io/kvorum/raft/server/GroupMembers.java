@@ -50,7 +50,7 @@ public final class GroupMembers {
   }
 
   /** The same of those who vote: during a change of members also the ones that are to leave. */
-  SortedMap<String, String> voters() {
+  public SortedMap<String, String> voters() {
     SortedMap<String, String> voters = addresses(division.getRaftConf().getPreviousPeers());
     voters.putAll(addresses());
     return voters;

@@ -40,13 +40,18 @@ public record CertificateNames(List<String> hosts) {
   /** Whether the certificate speaks for this host, a name or an address. */
   public boolean include(String host) {
     byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
-    String wanted = host.toLowerCase(Locale.ROOT);
+    String wanted = canonical(host);
     return hosts.stream()
         .anyMatch(
             name ->
                 address == null
-                    ? matches(name.toLowerCase(Locale.ROOT), wanted)
+                    ? matches(canonical(name), wanted)
                     : Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(name)));
+  }
+
+  private static String canonical(String name) {
+    return (name.endsWith(".") ? name.substring(0, name.length() - 1) : name)
+        .toLowerCase(Locale.ROOT);
   }
 
   private static boolean matches(String name, String host) {

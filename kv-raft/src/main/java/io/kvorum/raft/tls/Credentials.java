@@ -13,8 +13,13 @@ import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
+import java.security.spec.MGF1ParameterSpec;
+import java.security.spec.PSSParameterSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
@@ -32,6 +37,8 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
   private static final String[] KEY_TYPES = {"EC", "RSA", "EdDSA", "RSASSA-PSS"};
   private static final char[] PASSWORD = {}; // of a key store that never leaves the memory
   private static final byte[] PROBE = {1}; // signed to see whether a key fits
+  private static final PSSParameterSpec ANY_PSS =
+      new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, 1);
   private static final Set<String> CERTIFICATE =
       Set.of("CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE");
 
@@ -64,6 +71,17 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
     return credentials;
   }
 
+  /** Why they do not prove that a process runs on a host; empty when they do. */
+  Optional<String> flaw(String host) {
+    List<X509Certificate> chain = chain();
+    if (chain.isEmpty()) {
+      return Optional.of("the key manager has no certificate");
+    }
+    return CertificateNames.of(chain.get(0)).include(host)
+        ? Optional.empty()
+        : Optional.of(Distrust.ofHost(chain.get(0), host));
+  }
+
   /** The certificate, then those between it and its authority; empty when there is none. */
   List<X509Certificate> chain() {
     String alias = keys.chooseEngineClientAlias(KEY_TYPES, null, null);
@@ -81,7 +99,7 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
               (X509Certificate)
                   CertificateFactory.getInstance("X.509")
                       .generateCertificate(new ByteArrayInputStream(part.content())));
-        } catch (CertificateException e) {
+        } catch (CertificateException | RuntimeException e) {
           throw new InvalidArgumentException(
               what
                   + " "
@@ -126,14 +144,17 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
         };
     try {
       Signature signature = Signature.getInstance(algorithm);
+      if (algorithm.equals("RSASSA-PSS") && key instanceof RSAKey rsa) {
+        signature.setParameter(Objects.requireNonNullElse(rsa.getParams(), ANY_PSS));
+      }
       signature.initSign(key);
       signature.update(PROBE);
       byte[] signed = signature.sign();
       signature.initVerify(shown);
       signature.update(PROBE);
       return signature.verify(signed);
-    } catch (GeneralSecurityException e) {
-      return false; // of another algorithm
+    } catch (GeneralSecurityException | RuntimeException e) {
+      return false; // of another algorithm, or with numbers that are no key
     }
   }
 

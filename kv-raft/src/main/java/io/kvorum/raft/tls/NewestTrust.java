@@ -5,7 +5,10 @@ import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
@@ -17,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * the cause.
  */
 final class NewestTrust extends X509ExtendedTrustManager {
+
+  /* A name with a final dot, or with its port: gRPC leaves that on a name that URIs forbid. */
+  private static final Pattern UNUSUAL_NAME = Pattern.compile("([^:]+)(:[0-9]+|\\.)");
 
   private final Supplier<Credentials> source;
 
@@ -47,6 +53,20 @@ final class NewestTrust extends X509ExtendedTrustManager {
     }
   }
 
+  private static void checkHost(X509Certificate[] chain, SSLEngine engine)
+      throws CertificateException {
+    String host = engine.getPeerHost();
+    Matcher unusual = UNUSUAL_NAME.matcher(host == null ? "" : host);
+    if (unusual.matches()) {
+      host = unusual.group(1);
+      // Java would compare the name a second time, and refuses these whatever the certificate says.
+      SSLParameters parameters = engine.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("");
+      engine.setSSLParameters(parameters);
+    }
+    checkHost(chain, host);
+  }
+
   private static void checkHost(X509Certificate[] chain, @Nullable String host)
       throws CertificateException {
     if (host != null && !CertificateNames.of(chain[0]).include(host)) {
@@ -66,7 +86,7 @@ final class NewestTrust extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    checkHost(chain, engine.getPeerHost());
+    checkHost(chain, engine);
     check(
         chain,
         trust -> trust.checkServerTrusted(chain, authType, engine),

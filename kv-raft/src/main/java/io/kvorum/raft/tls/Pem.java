@@ -24,10 +24,15 @@ import java.util.regex.Pattern;
 final class Pem {
 
   private static final int LONGEST = 4 << 20;
-  private static final String DASHES = "[-\u2010-\u2015]+";
+  private static final String DASH = "[-\u2010-\u2015]";
+  private static final String DASHES = DASH + "++";
+
+  /* The bound keeps the search linear in a long line of dashes. */
+  private static final String OPENING = DASH + "{1,80}+";
+
   private static final Pattern PART =
       Pattern.compile(
-          DASHES + " *BEGIN ([A-Z0-9 ]+?) *" + DASHES + "(.*?)" + DASHES + " *END \\1 *" + DASHES,
+          DASH + " *BEGIN ([A-Z0-9 ]+?) *" + DASHES + "(.*?)" + OPENING + " *END \\1 *" + DASH,
           Pattern.DOTALL);
   private static final Pattern SPACE = Pattern.compile("[\\s\u00a0\u200b\ufeff]+");
 

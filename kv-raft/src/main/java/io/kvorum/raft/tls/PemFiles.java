@@ -6,22 +6,29 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
  * The credentials in three PEM files, read again when the files change. While the new ones cannot
- * be used, for example because only two of three are written yet, the former ones stay in force.
- * Thread-safe.
+ * be used, for example because only two of three are written yet, the former ones stay in force,
+ * and the files are tried again: time or a permission may mend them. Thread-safe.
  */
 final class PemFiles implements Supplier<Credentials> {
+
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path certificate;
   private final Path key;
   private final Path authorities;
 
   // guarded by this
+  private final Map<Object, String> hosts = new HashMap<>(); // of the replicas that run
   private String state;
+  private long readNanos;
   private Credentials inForce;
   private int readings = 1;
   private Optional<String> problem = Optional.empty();
@@ -41,16 +48,35 @@ final class PemFiles implements Supplier<Credentials> {
   @Override
   public synchronized Credentials get() {
     String now = state();
-    if (!now.equals(state)) {
+    boolean changed = !now.equals(state);
+    if (changed || (problem.isPresent() && System.nanoTime() - readNanos > RETRY_NANOS)) {
       state = now; // from before the files are read: a change meanwhile is another one
       try {
-        inForce = Credentials.read(certificate, key, authorities, "reading" + ++readings);
-        problem = Optional.empty();
+        Credentials next = Credentials.read(certificate, key, authorities, "reading" + ++readings);
+        problem = hosts.values().stream().flatMap(host -> next.flaw(host).stream()).findFirst();
+        if (problem.isEmpty()) {
+          inForce = next;
+        }
       } catch (InvalidArgumentException e) {
-        problem = Optional.of(String.valueOf(e.getMessage()));
+        if (changed) { // else it would be news each time: a message may tell the time
+          problem = Optional.of(String.valueOf(e.getMessage()));
+        }
       }
+      readNanos = System.nanoTime();
     }
     return inForce;
+  }
+
+  /** Takes no new certificate that lacks this host, until the result is run. */
+  synchronized Runnable serve(String host) {
+    Object replica = new Object();
+    hosts.put(replica, host);
+    return () -> leave(replica);
+  }
+
+  private synchronized void leave(Object replica) {
+    hosts.remove(replica);
+    readNanos -= RETRY_NANOS; // its host may have been the problem
   }
 
   /** Why the files as they are now are not in force; empty when they are. */

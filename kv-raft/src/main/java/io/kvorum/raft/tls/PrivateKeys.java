@@ -75,8 +75,8 @@ final class PrivateKeys {
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(content));
-      } catch (InvalidKeySpecException | NoSuchAlgorithmException e) {
-        // Not a key of this algorithm.
+      } catch (InvalidKeySpecException | NoSuchAlgorithmException | RuntimeException e) {
+        // Not a key of this algorithm. Java refuses some damage with unchecked exceptions.
       }
     }
     throw new InvalidArgumentException(
@@ -123,9 +123,12 @@ final class PrivateKeys {
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream(length + 4);
     out.write(tag);
-    if (length > 0x7f) {
-      out.write(0x82); // two bytes of length, whether needed or not: keys are short
-      out.write(length >> 8);
+    if (length > 0x7f) { // DER allows only the shortest form
+      int bytes = Integer.BYTES - Integer.numberOfLeadingZeros(length) / Byte.SIZE;
+      out.write(0x80 | bytes);
+      for (int i = bytes - 1; i > 0; i--) {
+        out.write(length >> (i * Byte.SIZE));
+      }
     }
     out.write(length);
     for (byte[] part : parts) {

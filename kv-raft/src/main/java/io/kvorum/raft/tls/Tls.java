@@ -94,13 +94,12 @@ public final class Tls {
    * Why other replicas would not believe that this process runs on a host; empty when they would.
    */
   public Optional<String> flaw(String host) {
-    List<X509Certificate> chain = source.get().chain();
-    if (chain.isEmpty()) {
-      return Optional.of("the key manager has no certificate");
-    }
-    return CertificateNames.of(chain.get(0)).include(host)
-        ? Optional.empty()
-        : Optional.of(Distrust.ofHost(chain.get(0), host));
+    return source.get().flaw(host);
+  }
+
+  /* What managers answer cannot be held back. */
+  Runnable serve(String host) {
+    return source instanceof PemFiles files ? files.serve(host) : () -> {};
   }
 
   /** When the certificate in force, or one between it and its authority, expires. */

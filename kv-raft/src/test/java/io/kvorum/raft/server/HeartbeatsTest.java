@@ -181,13 +181,13 @@ class HeartbeatsTest {
     ByteString message =
         PeerGrammar.encode(new PeerRequest.Heartbeats(List.of(unknown, entries, none)));
 
-    ByteString answered = heartbeats.answer(message, new Speaker(null)).join();
+    ByteString answered = heartbeats.answer(message, Speaker.TRUSTED).join();
 
     ByteString no = ByteString.EMPTY;
     assertThat(PeerGrammar.decodeAnswer(answered))
         .isEqualTo(new PeerAnswer.Heartbeats(List.of(no, no, no)));
     ByteString cut = message.substring(0, message.size() - 1);
-    assertThat(PeerGrammar.decodeAnswer(heartbeats.answer(cut, new Speaker(null)).join()))
+    assertThat(PeerGrammar.decodeAnswer(heartbeats.answer(cut, Speaker.TRUSTED).join()))
         .isInstanceOf(PeerAnswer.Refused.class);
   }
 }

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.tls;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import io.kvorum.api.Mutation;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.TlsOptions;
+import io.kvorum.raft.member.Identities;
+import io.kvorum.raft.peer.PeerAnswer;
+import io.kvorum.raft.peer.PeerLinks;
+import io.kvorum.raft.peer.PeerRequest;
+import io.kvorum.raft.remote.RemoteReplica;
+import io.kvorum.raft.tls.Dialling;
+import io.kvorum.raft.tls.Transport;
+import io.kvorum.testkit.FreePorts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** What certificates of the group's authority may do. Replica i and client i are at 127.0.0.i. */
+@Timeout(300)
+@Tag("slow")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
+class AccessTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final byte[] KEY = "k".getBytes(UTF_8);
+  private static final String REFUSED = "is no member";
+
+  @TempDir Path folder;
+  private final TestAuthority authority = new TestAuthority("ours");
+  private final List<Integer> ports = FreePorts.choose(9);
+  private final Map<Integer, TlsOptions> certificates = new HashMap<>();
+  private final List<KvNode> nodes = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    nodes.forEach(KvNode::close);
+  }
+
+  @Test
+  void eachCertificateHasTheRightsOfTheRule() {
+    TlsOptions ruled = tls(1).allowRead(host(2)).allowWrite(host(3)).allowAdmin(host(4));
+    KvNode n1 = start(replica("n1", 1).group("n1=" + at(1)).tls(ruled));
+    n1.kv().put(KEY, KEY);
+
+    assertThatThrownBy(() -> get(5, 1)).hasMessageContaining(REFUSED);
+    assertThat(get(2, 1)).isEqualTo(KEY);
+    assertThatThrownBy(() -> put(2, 1, 1)).hasMessageContaining(REFUSED);
+    put(3, 1, 5 << 20); // more than an unknown connection may send
+    assertThat(get(4, 1)).hasSize(5 << 20);
+    PeerRequest remove = new PeerRequest.RemoveMember("n7", PATIENCE.toMillis());
+    assertThat(ask(3, remove).toString()).contains(REFUSED);
+    await().atMost(PATIENCE).until(() -> ask(4, remove) instanceof PeerAnswer.Done);
+    assertThat(ask(2, new PeerRequest.ReadIndex("n1", 1_000, false)).toString())
+        .contains("is not replica n1");
+    assertThat(ask(3, new PeerRequest.AddMember("web", at(3), 1_000)).toString()).contains(REFUSED);
+
+    try (Warnings warnings = new Warnings(Identities.class)) {
+      start(replica("web", 5).join(at(1)));
+      await().atMost(PATIENCE).until(() -> warnings.count("may not be replica web") > 0);
+    }
+    assertThat(n1.members()).containsOnlyKeys("n1");
+    assertThat(folder.resolve("n1/PEERS")).doesNotExist();
+  }
+
+  @Test
+  void rightsEndWithTheRemovalAndTheReplicaLearnsOfIt() {
+    String group = "n1=" + at(1) + ",n2=" + at(2) + ",n3=" + at(3);
+    IntFunction<KvNode.Builder> ruled = i -> replica("n" + i, i).tls(tls(i).allowJoin(host(4)));
+    KvNode n1 = start(ruled.apply(1).group(group));
+    KvNode n2 = start(ruled.apply(2).group(group));
+    KvNode n3 = start(ruled.apply(3).group(group));
+    n1.kv().put(KEY, KEY);
+    KvNode n4 = start(ruled.apply(4).join(at(1)));
+    awaitReady(n1, n2, n3, n4);
+    assertThatThrownBy(() -> get(9, 1)).hasMessageContaining(REFUSED);
+    assertThat(get(3, 1)).isEqualTo(KEY);
+
+    n3.close();
+    n1.removeMember("n3", PATIENCE);
+    for (KvNode node : List.of(n1, n2, n4)) {
+      assertThat(node.kv().get(KEY)).isEqualTo(KEY); // so its log has the removal
+    }
+    for (int member : List.of(1, 2, 4)) {
+      assertThatThrownBy(() -> get(3, member)).hasMessageContaining(REFUSED);
+      assertThatThrownBy(() -> put(3, member, 1)).hasMessageContaining(REFUSED);
+    }
+
+    KvNode back = start(ruled.apply(3).group(group));
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(back.live().toString()).contains("removed"));
+
+    // A node needs no rule to join a further group.
+    n4.groups().add("orders", "n4=" + at(4)).kv().put(KEY, KEY);
+    assertThat(n1.groups().join("orders").kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
+  void aMemberMovesOnlyToAnAllowedHost() {
+    String first = "n1=" + at(1) + ",n2=";
+    KvNode n1 = start(replica("n1", 1).group(first + at(2)).tls(tls(1).allowJoin(host(4))));
+    KvNode n2 = start(replica("n2", 2).group(first + at(2)));
+    n1.kv().put(KEY, KEY);
+    awaitReady(n1, n2);
+    n2.close();
+
+    try (Warnings warnings = new Warnings(Identities.class);
+        KvNode elsewhere = replica("n2", 3).group(first + at(3)).start()) {
+      await().atMost(PATIENCE).until(() -> warnings.count("may not be replica n2") > 0);
+      assertThat(elsewhere.ready().isYes()).isFalse();
+    }
+    assertThat(start(replica("n2", 4).group(first + at(4))).kv().get(KEY)).isEqualTo(KEY);
+    assertThatThrownBy(() -> get(2, 1)).hasMessageContaining(REFUSED);
+  }
+
+  @Test
+  void withoutARuleEveryCertificateMayJoinAndTheStartWarns() {
+    try (Warnings warnings = new Warnings(Transport.class)) {
+      start(replica("n1", 1).group("n1=" + at(1))).kv().put(KEY, KEY);
+      assertThatThrownBy(() -> get(2, 1)).hasMessageContaining(REFUSED);
+      KvNode n2 = start(replica("n2", 2).tls(tls(2).allowJoin()).join(at(1)));
+      assertThat(n2.kv().get(KEY)).isEqualTo(KEY);
+      assertThat(warnings.count("no access rule")).isOne();
+    }
+  }
+
+  private static void awaitReady(KvNode... all) {
+    await().atMost(PATIENCE).until(() -> Stream.of(all).allMatch(node -> node.ready().isYes()));
+  }
+
+  private KvNode.Builder replica(String id, int host) {
+    return KvNode.builder()
+        .dataDir(folder.resolve(id))
+        .peer(id, at(host))
+        .requestTimeout(PATIENCE)
+        .tls(tls(host));
+  }
+
+  private KvNode start(KvNode.Builder replica) {
+    KvNode node = replica.start();
+    nodes.add(node);
+    return node;
+  }
+
+  private byte @Nullable [] get(int client, int member) {
+    try (RemoteReplica replica = new RemoteReplica(at(member), dialling(client))) {
+      return replica.get(KEY);
+    }
+  }
+
+  private void put(int client, int member, int bytes) {
+    try (RemoteReplica replica = new RemoteReplica(at(member), dialling(client))) {
+      replica.write(List.of(Mutation.put(KEY, new byte[bytes]))).join();
+    }
+  }
+
+  private PeerAnswer ask(int client, PeerRequest request) {
+    try (PeerLinks links = PeerLinks.to(at(1), dialling(client), 1 << 20, PATIENCE)) {
+      return links.ask(at(1), request).join();
+    }
+  }
+
+  private Dialling dialling(int client) {
+    return tls(client).transport().dialling();
+  }
+
+  private TlsOptions tls(int host) {
+    return certificates.computeIfAbsent(
+        host,
+        i -> authority.files(folder.resolve("tls" + i), authority.certify(host(i))).options());
+  }
+
+  private String at(int host) {
+    return host(host) + ":" + ports.get(host - 1);
+  }
+
+  private static String host(int number) {
+    return "127.0.0." + number;
+  }
+
+  private static final class Warnings extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+    private final List<String> lines = new CopyOnWriteArrayList<>();
+    private final Logger log;
+
+    Warnings(Class<?> writer) {
+      log = (Logger) LoggerFactory.getLogger(writer);
+      start();
+      log.addAppender(this);
+    }
+
+    long count(String text) {
+      return lines.stream().filter(line -> line.contains(text)).count();
+    }
+
+    @Override
+    protected void append(ILoggingEvent event) {
+      lines.add(event.getFormattedMessage());
+    }
+
+    @Override
+    public void close() {
+      log.detachAppender(this);
+    }
+  }
+}
