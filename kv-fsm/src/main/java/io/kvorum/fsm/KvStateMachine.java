@@ -373,6 +373,16 @@ public final class KvStateMachine extends BaseStateMachine {
     checkpointer.beforePart(copy, bytes, last);
   }
 
+  /** Its checkpoints, for the replica that looks after their files. */
+  public Checkpointer checkpointer() {
+    return checkpointer;
+  }
+
+  /** Whether the log's writer waits for the store now, and not for the disk. */
+  public boolean holdsLogBack() {
+    return backlog.isHolding();
+  }
+
   /** Ratis is about to replace the directory of checkpoints by one it has received. */
   @Override
   public void pause() {

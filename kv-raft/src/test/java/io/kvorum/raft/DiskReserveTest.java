@@ -8,9 +8,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,7 +53,9 @@ class DiskReserveTest {
                       .isInstanceOf(DiskFullException.class)
                       .hasMessageContaining("999 bytes left, 1000 are kept in reserve"));
       LogPosition low = node.appliedPosition();
-      assertThatThrownBy(() -> node.kv().delete(bytes("a"))).isInstanceOf(DiskFullException.class);
+      List<Mutation> mixed =
+          List.of(Mutation.delete(bytes("a")), Mutation.put(bytes("b"), bytes("2")));
+      assertThatThrownBy(() -> node.kv().write(mixed)).isInstanceOf(DiskFullException.class);
       assertThatThrownBy(() -> node.localStore().putAt(bytes("x"), bytes("y"), 1, 0))
           .isInstanceOf(DiskFullException.class);
       assertThat(node.isDiskLow()).isTrue();
@@ -61,6 +71,53 @@ class DiskReserveTest {
           .untilAsserted(() -> node.kv().put(bytes("c"), bytes("3")));
       assertThat(node.isDiskLow()).isFalse();
       node.localStore().putAt(bytes("x"), bytes("y"), 1, 0);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @Timeout(180)
+  void deletesPassAsFarAsTheyFitAndSpaceComesBackWithoutWrites() {
+    NodeBuilder builder = new NodeBuilder().freeBytes(free::get);
+    builder.dataDir(dir).retention(Duration.ofSeconds(1)).requestTimeout(Duration.ofMinutes(1));
+    try (KvNode node = builder.diskReserve(0).start()) {
+      Random random = new Random(1);
+      for (int i = 0; i < 16; i++) {
+        byte[] value = new byte[512 << 10];
+        random.nextBytes(value);
+        node.kv().put(bytes("old/" + i), value);
+      }
+      node.checkpoint(Duration.ofMinutes(1));
+    }
+
+    free.set(30 << 20);
+    try (KvNode node = builder.diskReserve(100 << 20).start()) {
+      node.kv().delete(bytes("old/0"));
+      assertThatThrownBy(() -> node.kv().deletePrefix(bytes("old/")))
+          .isInstanceOf(DiskFullException.class)
+          .hasMessageContaining("delete fewer keys at a time");
+
+      free.set(90 << 20);
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptionsInstanceOf(DiskFullException.class)
+          .untilAsserted(() -> node.kv().deletePrefix(bytes("old/")));
+
+      assertThat(node.isDiskLow()).isTrue();
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+          .until(this::storedBytes, bytes -> bytes < 1 << 20);
+    }
+  }
+
+  /* Of the store and its checkpoints. */
+  private long storedBytes() throws IOException {
+    try (Stream<Path> files = Files.walk(dir)) {
+      return files
+          .filter(file -> file.toString().matches(".*[.](sst|log)"))
+          .mapToLong(file -> file.toFile().length())
+          .sum();
     }
   }
 

@@ -34,6 +34,7 @@ public final class Backlog implements StateMachine.DataApi {
   private final NavigableMap<Long, Long> entries = new TreeMap<>(); // their bytes, by index
   private long bytes;
   private boolean closed;
+  private boolean holding;
 
   /**
    * @param maxBytes of entries that could be applied, above which the log's writer is held back
@@ -87,6 +88,7 @@ public final class Backlog implements StateMachine.DataApi {
         if (left <= 0) {
           break;
         }
+        holding = true;
         wait(left);
         progress = bytes < before ? System.nanoTime() : progress;
         before = bytes;
@@ -94,7 +96,13 @@ public final class Backlog implements StateMachine.DataApi {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // for whoever interrupts the log's writer
     }
+    holding = false;
     return CompletableFuture.completedFuture(null);
+  }
+
+  /** Whether the log's writer is being held back. */
+  public synchronized boolean isHolding() {
+    return holding;
   }
 
   private static long millisSince(long begin) {

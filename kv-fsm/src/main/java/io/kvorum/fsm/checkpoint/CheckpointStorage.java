@@ -46,6 +46,7 @@ public final class CheckpointStorage implements StateMachineStorage {
   private ReceivedCheckpoint received = new ReceivedCheckpoint(dir);
 
   private volatile @Nullable Newest newest;
+  private volatile @Nullable Checkpoint distrusted;
   private volatile Predicate<Path> isHeld = checkpoint -> false;
 
   public CheckpointStorage() {
@@ -152,7 +153,10 @@ public final class CheckpointStorage implements StateMachineStorage {
           null);
     }
     CheckpointManifest manifest =
-        CheckpointManifest.describe(unfinished, position, newest().orElse(null));
+        CheckpointManifest.describe(
+            unfinished,
+            position,
+            newest().filter(earlier -> !earlier.equals(distrusted)).orElse(null));
     DurableFiles.write(unfinished.resolve(CheckpointManifest.FILE_NAME), manifest.encode());
     DurableFiles.sync(unfinished);
     Path finished = dir.resolve(Checkpoint.name(position));
@@ -162,6 +166,11 @@ public final class CheckpointStorage implements StateMachineStorage {
     Checkpoint checkpoint = new Checkpoint(finished, manifest);
     accept(checkpoint);
     return checkpoint;
+  }
+
+  /** A file of this checkpoint differs from its hash, so the next one takes over no hashes. */
+  void distrust(Checkpoint checkpoint) {
+    distrusted = checkpoint;
   }
 
   /** What has come of a checkpoint from the leader. */
@@ -190,17 +199,22 @@ public final class CheckpointStorage implements StateMachineStorage {
   /** Deletes the oldest checkpoints; the newest verified one, newer ones and held ones stay. */
   @Override
   public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) throws IOException {
+    int retained = policy.getNumSnapshotsRetained();
+    deleteAllBut(retained > 0 ? retained : DEFAULT_RETENTION);
+  }
+
+  /** As {@link #cleanupOldSnapshots}, keeping so many. */
+  void deleteAllBut(int retained) throws IOException {
     Newest current = newest;
     if (current == null) {
       return;
     }
-    int retained = policy.getNumSnapshotsRetained();
     int kept = 0;
     for (Path each : newestFirst()) {
       LogPosition position = Checkpoint.positionOf(each).orElseThrow();
       boolean old = current.checkpoint().position().isAfter(position);
       kept++;
-      if (old && kept > (retained > 0 ? retained : DEFAULT_RETENTION) && !isHeld.test(each)) {
+      if (old && kept > retained && !isHeld.test(each)) {
         // Without its manifest it is no checkpoint any more, wherever the rest of this stops.
         Files.deleteIfExists(each.resolve(CheckpointManifest.FILE_NAME));
         DurableFiles.deleteTree(each);

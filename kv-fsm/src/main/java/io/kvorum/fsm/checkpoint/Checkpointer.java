@@ -8,14 +8,18 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.ApplyItem;
 import io.kvorum.fsm.apply.ApplyLoop;
+import io.kvorum.fsm.apply.TwinStore;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -69,6 +73,8 @@ public final class Checkpointer {
   private final HeldCheckpoints held;
 
   private final LogGrowth growth;
+  private final AtomicBoolean doubted = new AtomicBoolean();
+  private final ReentrantLock entrance = new ReentrantLock(); // of entries; taken after the turn
   private final ReentrantLock turn = new ReentrantLock(); // one at a time works on the checkpoints
   private final ExecutorService worker =
       Executors.newSingleThreadExecutor(
@@ -84,7 +90,7 @@ public final class Checkpointer {
   private volatile boolean due; // one is being taken, or about to be
 
   // Of whose turn it is.
-  private boolean paused; // the directory of checkpoints is being replaced
+  private volatile boolean paused; // the directory of checkpoints is being replaced
   private boolean closed;
 
   /**
@@ -116,6 +122,7 @@ public final class Checkpointer {
    */
   public void start(LogRange log) throws IOException {
     boolean damaged = checkpoints.load(store.appliedPosition());
+    doubted.set(damaged); // the store may have links to the same files
     installIfAhead();
     FeatureLevel.checkKnown(store);
     handedOver = begin().getIndex();
@@ -145,7 +152,12 @@ public final class Checkpointer {
       takeDue();
     }
     handedOver = item.position().index(); // first: the store is never ahead of it again
-    loop.add(item);
+    entrance.lock();
+    try {
+      loop.add(item);
+    } finally {
+      entrance.unlock();
+    }
     growth.add(bytes);
   }
 
@@ -279,6 +291,71 @@ public final class Checkpointer {
     taker.setDaemon(true);
     taker.start();
     return taken;
+  }
+
+  /**
+   * As {@link #take}, and deletes all older checkpoints that are not held. Their links keep table
+   * files on the disk that the store has replaced.
+   */
+  public void renew() throws IOException {
+    Optional<LogPosition> unused = take(TURN_TIMEOUT_MILLIS);
+    awaitTurn(TURN_TIMEOUT_MILLIS);
+    try {
+      if (!closed && !paused) {
+        checkpoints.deleteAllBut(1);
+      }
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  /** The files of the newest checkpoint; none if there is none. */
+  public List<CheckpointFile> files() {
+    return CheckpointFile.newest(checkpoints, () -> paused);
+  }
+
+  /** Notes a reason to verify the files soon, such as a copy of them that was refused. */
+  public void doubt() {
+    doubted.set(true);
+  }
+
+  /** Whether there was such a reason since the last call. */
+  public boolean takeDoubt() {
+    return doubted.getAndSet(false);
+  }
+
+  /**
+   * Replaces the store's content by that of a twin at the same position, so that no answer changes.
+   * Nothing is applied meanwhile. Open cursors and snapshots end, as in any installation.
+   *
+   * @param twin not ahead of the store, and so little behind that entries can wait for it
+   * @param scratch a directory that does not exist, for links to the twin's files
+   * @throws IOException if it can be tried again later; the store is unchanged
+   */
+  public void replaceBy(TwinStore twin, Path scratch) throws IOException {
+    awaitTurn(TURN_TIMEOUT_MILLIS);
+    try {
+      if (closed || paused || !entrance.tryLock(APPLY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+        throw new IOException("the store cannot be replaced at the moment");
+      }
+      try {
+        awaitApplied(APPLY_TIMEOUT_MILLIS);
+        LogPosition applied = store.appliedPosition();
+        twin.applyUpTo(applied.index());
+        LogPosition copied = twin.store().checkpoint(scratch);
+        if (!copied.equals(applied)) {
+          throw new IOException("the copy is at " + copied + ", the store at " + applied);
+        }
+        store.installCheckpoint(scratch);
+      } finally {
+        entrance.unlock();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted before the store was replaced", e);
+    } finally {
+      turn.unlock();
+    }
   }
 
   private static long millisUntil(long end) {

@@ -39,6 +39,7 @@ import io.kvorum.raft.server.Absence;
 import io.kvorum.raft.server.GroupLevel;
 import io.kvorum.raft.server.Voters;
 import io.kvorum.raft.submit.NotLeaderHereException;
+import io.kvorum.raft.submit.ReserveGate;
 import io.kvorum.raft.submit.Route;
 import io.kvorum.raft.submit.Submitter;
 import java.time.Duration;
@@ -97,7 +98,7 @@ public final class FarGroup implements Access, ReadPoint, AutoCloseable {
         new Submitter(
             new Way(host.id()),
             timer,
-            host.reserve(),
+            new ReserveGate(host.reserve(), keys -> 0),
             settings.maxRequests(),
             settings.maxBytes(),
             settings.maxCommandBytes(),

@@ -53,6 +53,7 @@ import io.kvorum.raft.remote.RemoteCalls;
 import io.kvorum.raft.server.Absence;
 import io.kvorum.raft.server.GroupLevel;
 import io.kvorum.raft.server.GroupServer;
+import io.kvorum.raft.submit.ReserveGate;
 import io.kvorum.raft.submit.Route;
 import io.kvorum.raft.submit.Submitter;
 import io.kvorum.raft.upkeep.Upkeep;
@@ -84,6 +85,7 @@ public final class GroupReplica {
   private final ReadPoints readPoints;
   private final Watches watches;
   private final Leadership leadership;
+  private final ReplicaDisk disk;
   private final Membership membership;
   private final GroupLevel level;
   private final PartSource partSource;
@@ -124,7 +126,7 @@ public final class GroupReplica {
         new Submitter(
             settings.route().apply(Route.of(server, links)),
             timer,
-            host.reserve(),
+            new ReserveGate(host.reserve(), state.store().files()::bytesOf),
             settings.maxRequests(),
             settings.maxBytes(),
             settings.maxCommandBytes(),
@@ -146,6 +148,7 @@ public final class GroupReplica {
     this.watches =
         new Watches(host.id(), state.store(), state.applied(), timer, state.clock()::millis);
     this.leadership = new Leadership(server, links, reads);
+    this.disk = ReplicaDisk.of(host, state, seat, submitter, leadership);
     this.membership =
         new Membership(
             server,
@@ -215,6 +218,7 @@ public final class GroupReplica {
             server,
             state.applied(),
             host.reserve(),
+            disk.fitness(),
             () -> Absence.of(server.voters(), links.unreachable()),
             serving);
     BackupSource backupSource =
@@ -338,6 +342,8 @@ public final class GroupReplica {
         .begin(timer);
     removal.begin(timer);
     upkeep.start();
+    disk.fitness().start(timer);
+    disk.files().start(timer);
     host.keeper().add(host.settings().cluster(), parts);
     level.start();
     new Presence(server, links, timer).start();
@@ -523,6 +529,7 @@ public final class GroupReplica {
     lookup.close();
     admitting.close();
     upkeep.close();
+    disk.files().close();
     remoteCalls.close();
   }
 }

@@ -10,15 +10,20 @@ import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerLinks;
 import io.kvorum.raft.peer.PeerRequest;
+import io.kvorum.raft.peer.Refusal;
 import io.kvorum.raft.read.ReadIndexes;
 import io.kvorum.raft.server.GroupServer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -108,27 +113,80 @@ public final class Leadership {
     return TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis());
   }
 
-  /**
-   * Moves it from this replica, which must lead, to the one of the others that can be reached and
-   * is the least behind.
-   */
+  /** Moves it from this replica, which must lead, to the best of the others that can be reached. */
   CompletableFuture<Void> handOver(Deadline deadline) {
-    Set<String> others = new TreeSet<>(server.voters().current());
-    others.remove(server.self());
+    Set<String> others = new TreeSet<>(server.others());
     others.removeAll(links.unreachable().keySet());
     others.removeAll(server.silentSince(server.electionMaxMillis()));
-    return others.stream()
+    return conditions(others, deadline.remainingMillis() / 4)
+        .thenCompose(
+            told -> {
+              Set<String> able = new TreeSet<>(told.keySet());
+              told.forEach(
+                  (id, condition) -> {
+                    if (condition.fact(PeerAnswer.Condition.UNFIT).isPresent()
+                        || condition.fact(PeerAnswer.Condition.BEHIND).isPresent()) {
+                      able.remove(id);
+                    }
+                  });
+              return handOver(able.isEmpty() ? others : able, deadline);
+            });
+  }
+
+  /** Moves it from this replica, which must lead, to the one of these that is the least behind. */
+  CompletableFuture<Void> handOver(Set<String> successors, Deadline deadline) {
+    return successors.stream()
         .min(Comparator.comparingLong(server::entriesBehind))
-        .map(nearest -> transferHere(nearest, deadline))
+        .map(nearest -> move(nearest, deadline))
         .orElseGet(() -> refused("no other replica can be reached"));
   }
 
   /**
-   * Moves it from this replica, which must lead; the future fails saying why it did not move. No
-   * write is taken until it has moved or failed, so that is not begun with a replica that could not
-   * take over, and ends after an election timeout.
+   * The conditions of those peers that answer within so long, and an election timeout at most. That
+   * of an older version has no facts. The future never fails.
+   */
+  CompletableFuture<Map<String, PeerAnswer.Condition>> conditions(Set<String> peers, long millis) {
+    Map<String, PeerAnswer.Condition> told = new ConcurrentHashMap<>();
+    List<CompletableFuture<Void>> asked = new ArrayList<>();
+    for (String peer : peers) {
+      asked.add(
+          links
+              .ask(peer, new PeerRequest.AskCondition())
+              .thenAccept(
+                  answer -> {
+                    if (answer instanceof PeerAnswer.Condition condition) {
+                      told.put(peer, condition);
+                    } else if (answer instanceof PeerAnswer.Refused refused
+                        && refused.refusal() == Refusal.INVALID) {
+                      told.put(peer, new PeerAnswer.Condition(Map.of()));
+                    }
+                  }));
+    }
+    return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+        .orTimeout(Math.min(millis, server.electionMaxMillis()), TimeUnit.MILLISECONDS)
+        .handle((nothing, missing) -> Map.copyOf(told));
+  }
+
+  /**
+   * Moves it from this replica, which must lead, unless the peer says that it is unfit. The future
+   * fails saying why it did not move.
    */
   CompletableFuture<Void> transferHere(String to, Deadline deadline) {
+    Set<String> peer = server.others().contains(to) ? Set.of(to) : Set.of();
+    return conditions(peer, deadline.remainingMillis() / 4)
+        .thenCompose(
+            told ->
+                Optional.ofNullable(told.get(to))
+                    .flatMap(condition -> condition.fact(PeerAnswer.Condition.UNFIT))
+                    .map(why -> refused(to + " is unfit to lead: " + why))
+                    .orElseGet(() -> move(to, deadline)));
+  }
+
+  /*
+   * No write is taken until it has moved or failed, so that is not begun with a replica that could
+   * not take over, and ends after an election timeout.
+   */
+  private CompletableFuture<Void> move(String to, Deadline deadline) {
     if (server.silentSince(server.electionMaxMillis()).contains(to)) {
       return refused(to + " does not answer the leader");
     }

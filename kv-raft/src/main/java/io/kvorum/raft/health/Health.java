@@ -3,6 +3,7 @@ package io.kvorum.raft.health;
 
 import io.kvorum.raft.call.Serving;
 import io.kvorum.raft.call.Timer;
+import io.kvorum.raft.disk.Fitness;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.read.AppliedWaiters;
@@ -26,6 +27,7 @@ public final class Health {
   private final GroupServer server;
   private final AppliedWaiters applied;
   private final DiskReserve reserve;
+  private final Fitness fitness;
   private final Supplier<Absence> absence;
   private final Serving serving;
   private final Delay delay;
@@ -37,11 +39,13 @@ public final class Health {
       GroupServer server,
       AppliedWaiters applied,
       DiskReserve reserve,
+      Fitness fitness,
       Supplier<Absence> absence,
       Serving serving) {
     this.server = server;
     this.applied = applied;
     this.reserve = reserve;
+    this.fitness = fitness;
     this.absence = absence;
     this.serving = serving;
     this.delay =
@@ -77,14 +81,18 @@ public final class Health {
       return HealthAnswer.no("the replica is closed");
     }
     reserve.look();
-    return behind().or(this::unfit).map(HealthAnswer::no).orElseGet(() -> HealthAnswer.yes(role()));
+    return behind()
+        .or(fitness::unfit)
+        .map(HealthAnswer::no)
+        .orElseGet(() -> HealthAnswer.yes(role()));
   }
 
   /** What this replica tells the others of itself. Never blocks. */
   public PeerAnswer.Condition condition() {
     Map<String, String> facts = new HashMap<>();
     behind().ifPresent(why -> facts.put(PeerAnswer.Condition.BEHIND, why));
-    unfit().ifPresent(why -> facts.put(PeerAnswer.Condition.UNFIT, why));
+    fitness.unfit().ifPresent(why -> facts.put(PeerAnswer.Condition.UNFIT, why));
+    facts.put(Fitness.DISK_WAIT, Long.toString(fitness.waitMillis()));
     return new PeerAnswer.Condition(facts);
   }
 
@@ -103,17 +111,6 @@ public final class Health {
           "the replica is catching up: " + behind + " entries of the log are to be applied");
     }
     return Optional.empty();
-  }
-
-  private Optional<String> unfit() {
-    return reserve.isLow()
-        ? Optional.of(
-            "writes are refused: "
-                + reserve.freeBytes()
-                + " bytes are left on the disk, "
-                + reserve.reserveBytes()
-                + " are kept in reserve")
-        : Optional.empty();
   }
 
   private String role() {

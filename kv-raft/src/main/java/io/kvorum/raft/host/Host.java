@@ -4,6 +4,7 @@ package io.kvorum.raft.host;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.call.CallThreads;
 import io.kvorum.raft.call.Timer;
+import io.kvorum.raft.disk.Scrubber;
 import io.kvorum.raft.parts.NodeParts;
 import io.kvorum.raft.parts.PartKeeper;
 import io.kvorum.raft.parts.PartStore;
@@ -23,6 +24,7 @@ import java.time.Duration;
  * @param reserve guards the disk
  * @param parts of large values
  * @param keeper keeps them in step with the groups
+ * @param scrubber verifies the files of all groups
  */
 public record Host(
     NodeSettings settings,
@@ -34,7 +36,8 @@ public record Host(
     CallThreads threads,
     DiskReserve reserve,
     NodeParts parts,
-    PartKeeper keeper) {
+    PartKeeper keeper,
+    Scrubber scrubber) {
 
   private static final int MOST_PARTS = 8;
   private static final Duration FETCH_EVERY = Duration.ofSeconds(5);
@@ -81,7 +84,8 @@ public record Host(
         new CallThreads(id, timer),
         reserve,
         parts,
-        keeper);
+        keeper,
+        Scrubber.start(timer, parts));
   }
 
   /**
@@ -109,7 +113,8 @@ public record Host(
         threads,
         reserve,
         parts,
-        keeper);
+        keeper,
+        scrubber);
   }
 
   /** The name of this replica. */

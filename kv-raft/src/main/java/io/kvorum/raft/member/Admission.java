@@ -29,6 +29,8 @@ public final class Admission {
   /* Members that it has heard of before its own log names them. */
   private volatile Set<String> leaders = Set.of();
 
+  private volatile boolean standsBack;
+
   /** Begins with a replica that hears nobody. */
   public Admission() {
     this.state = new State(Step.ASKING, 0, false);
@@ -73,6 +75,15 @@ public final class Admission {
    */
   public boolean hasAsked(String peer) {
     return !unasked.contains(peer);
+  }
+
+  /** Keeps it from beginning an election, or lets it again. It votes all the same. */
+  public void standBack(boolean back) {
+    standsBack = back;
+  }
+
+  boolean standsBack() {
+    return standsBack;
   }
 
   /** It takes these for members, whatever its own log says. */

@@ -80,6 +80,9 @@ public final class GuardedServices implements GrpcServices {
     if (request.getPreVote() ? !admission.mayEncourage(term) : !admission.mayVote(term)) {
       throw new IOException("this replica may not stand for election before it is admitted");
     }
+    if (request.getPreVote() && admission.standsBack()) {
+      throw new IOException("this replica is unfit to lead, and lets the others stand first");
+    }
     String peer = request.getServerRequest().getReplyId().toStringUtf8();
     if (!admission.hasAsked(peer)) {
       throw new IOException("replica " + peer + " has not said yet that it knows this one");

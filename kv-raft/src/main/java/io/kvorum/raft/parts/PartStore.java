@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,9 @@ public final class PartStore {
   private final Path directory;
   private final UncachedFiles files;
   private final AtomicLong temporaries = new AtomicLong();
+
+  /* Such a file stays until a sound one takes its place: it may be the best copy that is left. */
+  private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
   private final Object names = new Object();
   private final Set<String> storedInRound = new HashSet<>(); // guarded by names
@@ -97,6 +101,7 @@ public final class PartStore {
       if (read(part) == null) {
         write(part, content.duplicate());
       }
+      damaged.remove(part.sha256());
       syncNames();
     } catch (IOException e) {
       throw new StoreFailedException(
@@ -143,13 +148,23 @@ public final class PartStore {
    * {@link #store} mends it.
    */
   public byte @Nullable [] read(Part part) {
-    Path file = file(part.sha256());
+    byte[] content = verified(part.sha256());
+    return content != null && content.length == part.length() ? content : null;
+  }
+
+  /** Reads a part to find damage, see {@link #has}; returns the length of its file. */
+  public long verify(String sha256) {
+    byte[] unused = verified(sha256);
+    return file(sha256).toFile().length();
+  }
+
+  private byte @Nullable [] verified(String sha256) {
+    Path file = file(sha256);
     try {
-      if (Files.size(file) == part.length()) {
-        byte[] content = Files.readAllBytes(file);
-        if (Part.of(ByteBuffer.wrap(content)).equals(part)) {
-          return content;
-        }
+      byte[] content = Files.size(file) > PART_BYTES ? new byte[0] : Files.readAllBytes(file);
+      if (content.length > 0 && Part.of(ByteBuffer.wrap(content)).sha256().equals(sha256)) {
+        damaged.remove(sha256);
+        return content;
       }
       LOG.warn("{} is damaged: its bytes are not those that its name says", file);
     } catch (NoSuchFileException e) {
@@ -157,12 +172,13 @@ public final class PartStore {
     } catch (IOException e) {
       LOG.warn("{} cannot be read: {}", file, DiskError.reason(e));
     }
+    damaged.add(sha256);
     return null;
   }
 
-  /** Whether there is a file for the part; it may be damaged. */
+  /** Whether there is a file for the part, and its last reading has found no damage. */
   public boolean has(Part part) {
-    return Files.exists(file(part.sha256()));
+    return !damaged.contains(part.sha256()) && Files.exists(file(part.sha256()));
   }
 
   // ---- deletion --------------------------------------------------------------------------------

@@ -10,6 +10,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.Backups;
@@ -55,8 +56,17 @@ public final class RemoteReplica implements AutoCloseable {
   }
 
   private RemoteReplica(String address, @Nullable UUID group, Dialling dialling) {
+    this(address, PeerLinks.to(address, group, dialling, LONGEST_ANSWER_BYTES, TIMEOUT));
+  }
+
+  private RemoteReplica(String address, PeerLinks links) {
     this.address = address;
-    this.links = PeerLinks.to(address, group, dialling, LONGEST_ANSWER_BYTES, TIMEOUT);
+    this.links = links;
+  }
+
+  /** A new checkpoint of another member, read over a replica's own links, which stay open. */
+  public static CheckpointExport.Source checkpointOf(String member, PeerLinks links) {
+    return new RemoteReplica(member, links).checkpoint();
   }
 
   /**
@@ -151,14 +161,14 @@ public final class RemoteReplica implements AutoCloseable {
    * {@link io.kvorum.raft.KvNode#backup(Path)} does on the replica's own.
    */
   public Backup backup(Path folder) {
+    try (RemoteCopy copy = checkpoint()) {
+      return Backups.write(copy, folder, () -> false);
+    }
+  }
+
+  private RemoteCopy checkpoint() {
     return read(
-        ask(CallKind.COPY.begin()),
-        parts -> {
-          long number = parts.number();
-          try (RemoteCopy copy = new RemoteCopy(this, number, parts.present())) {
-            return Backups.write(copy, folder, () -> false);
-          }
-        });
+        ask(CallKind.COPY.begin()), parts -> new RemoteCopy(this, parts.number(), parts.present()));
   }
 
   /**

@@ -120,6 +120,7 @@ final class CatchUp implements AutoCloseable {
     try {
       answer = current.end().join();
     } catch (CompletionException e) {
+      machine.checkpointer().doubt(); // a follower refuses a file that differs from its hash
       giveUp(String.valueOf(e.getCause()), e.getCause());
       return;
     }

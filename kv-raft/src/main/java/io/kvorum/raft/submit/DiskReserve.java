@@ -25,6 +25,7 @@ public final class DiskReserve {
    */
 
   private static final long READING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long HIGHEST_FLOOR_BYTES = 128L << 20;
   private static final Duration RETRY_AFTER = Duration.ofMillis(500);
   private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
 
@@ -68,6 +69,37 @@ public final class DiskReserve {
               + " are kept in reserve; free space: it takes writes again by itself",
           RETRY_AFTER);
     }
+  }
+
+  /**
+   * Asks for room within the reserve, for a write that leads to more room.
+   *
+   * @param bytes that it takes until then
+   * @throws DiskFullException if that is more than {@link #spareBytes}
+   */
+  void checkSpare(long bytes) {
+    long spare = spareBytes();
+    if (bytes > spare) {
+      throw new DiskFullException(
+          "the disk of replica "
+              + node
+              + " has "
+              + free
+              + " bytes left, "
+              + (spare < 0
+                  ? "too few even for deletes; free space"
+                  : "and this delete needs about "
+                      + bytes
+                      + " until the retention has passed; delete fewer keys at a time"),
+          RETRY_AFTER);
+    }
+  }
+
+  /**
+   * The room for deletes and compactions: all but the last part of the reserve. May be negative.
+   */
+  public long spareBytes() {
+    return free - Math.min(reserveBytes / 4, HIGHEST_FLOOR_BYTES);
   }
 
   /** Reads what is left, unless somebody has just done so. */

@@ -105,9 +105,7 @@ final class Submission implements PendingWrite {
       return; // it has asked for a number, or needs none any more
     }
     try {
-      if (!kind.isUrgent()) {
-        submitter.reserve().check(); // again: an earlier attempt may be long ago
-      }
+      submitter.reserve().check(kind, content); // again: an earlier attempt may be long ago
     } catch (DiskFullException e) {
       refuse(e);
       return;

@@ -41,7 +41,7 @@ public final class Submitter {
   private final Timer timer;
   private final InFlight inFlight;
   private final InFlight delayed;
-  private final DiskReserve reserve;
+  private final ReserveGate reserve;
   private final EntryGroups groups;
   private final WriteSessions sessions;
   private final int maxCommandBytes;
@@ -61,7 +61,7 @@ public final class Submitter {
   public Submitter(
       Route route,
       Timer timer,
-      DiskReserve reserve,
+      ReserveGate reserve,
       int maxRequests,
       long maxBytes,
       int maxCommandBytes,
@@ -84,7 +84,7 @@ public final class Submitter {
    *
    * @param request as {@link io.kvorum.fsm.wire.Commands#request} makes it
    * @throws InvalidArgumentException if it is too long
-   * @throws io.kvorum.api.DiskFullException if less than the reserve is left on this disk
+   * @throws io.kvorum.api.DiskFullException if this disk has no room, see {@link ReserveGate}
    * @throws io.kvorum.api.OverloadedException if too much is under way
    */
   public PendingWrite write(ByteString request, Deadline deadline) {
@@ -156,7 +156,7 @@ public final class Submitter {
     if (reason != null) {
       throw reason.get();
     }
-    reserve.check();
+    reserve.check(kind, content);
     inFlight.enter(commandBytes);
     return start(new Submission(this, kind, content, deadline, () -> inFlight.leave(commandBytes)));
   }
@@ -237,7 +237,7 @@ public final class Submitter {
     return groups;
   }
 
-  DiskReserve reserve() {
+  ReserveGate reserve() {
     return reserve;
   }
 

@@ -33,7 +33,7 @@ final class Urgency {
     }
   }
 
-  private static boolean isUrgent(Request request) {
+  static boolean isUrgent(Request request) {
     return request instanceof Request.Clock
         || request instanceof Request.Commit
         || request instanceof Request.Abort

@@ -51,6 +51,8 @@ final class PartStoreTest {
     for (byte[] damaged : new byte[][] {content(2, 1000), content(1, 999), {}}) {
       Files.write(parts().resolve(part.sha256()), damaged);
       assertThat(store.has(part)).isTrue();
+      assertThat(store.verify(part.sha256())).isEqualTo(damaged.length);
+      assertThat(store.has(part)).isFalse();
       assertThat(store.read(part)).isNull();
       assertThat(store(store, content)).isEqualTo(part);
       assertThat(store.read(part)).isEqualTo(content);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.DiskFullException;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
@@ -37,7 +38,7 @@ final class SubmitterTest {
       new Submitter(
           new Following(),
           timer,
-          new DiskReserve("n1", 2, () -> 1),
+          new ReserveGate(new DiskReserve("n1", 2, () -> 1), keys -> 0),
           10,
           1_000,
           1_000,
@@ -51,7 +52,8 @@ final class SubmitterTest {
 
   @Test
   void goToTheLeader() {
-    assertThatThrownBy(() -> submitter.submit(URGENT, deadline()))
+    ByteString put = Commands.write(List.of(Mutation.put(new byte[1], new byte[1])));
+    assertThatThrownBy(() -> submitter.submit(put, deadline()))
         .isInstanceOf(DiskFullException.class);
     assertThat(submitter.urgent(URGENT, deadline())).isNotDone();
     assertThat(asked).containsExactly("n2");

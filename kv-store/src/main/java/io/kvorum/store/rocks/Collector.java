@@ -8,6 +8,7 @@ import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.RecordIterator;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -44,6 +45,10 @@ final class Collector {
   private final LastKeys remembered = new LastKeys();
 
   private long rememberedAt = -1;
+
+  // Since the last compaction; any thread.
+  private final AtomicLong deletedBytes = new AtomicLong();
+  private final AtomicLong memtableBytes = new AtomicLong();
 
   Collector(Database db) {
     this.db = db;
@@ -88,11 +93,24 @@ final class Collector {
     }
   }
 
+  /** See {@link StoreFiles#collectedBytes}. Any thread. */
+  long collectedBytes() {
+    return deletedBytes.get() + memtableBytes.get();
+  }
+
+  /** A compaction has given back so many of the collected bytes. Any thread. */
+  void compacted(long bytes) {
+    deletedBytes.addAndGet(memtableBytes.getAndSet(0) - bytes);
+  }
+
   /** Deletes the versions that were replaced at or below the watermark, all by one record. */
   private void deleteUndo(long watermark, Engine engine) {
     byte[] from = StoreKeys.undoDueAt(watermark);
+    deletedBytes.addAndGet(db.fileBytes(from, undoTo)); // also those deleted before a restart
     try (RecordIterator due = db.records(from, undoTo)) {
       if (due.first()) {
+        // RocksDB has no usable estimate for a range of the memtables, so they count whole, once.
+        memtableBytes.accumulateAndGet(db.property("rocksdb.cur-size-all-mem-tables"), Math::max);
         engine.deleteRepeatable(from, undoTo);
       }
     }
@@ -113,6 +131,7 @@ final class Collector {
     // Last: a batch that ends before it must not leave an older version without a newest (F1).
     if (newestDecides && !VersionBytes.isLiveAt(newest, watermark)) {
       deletes.add(newestKey);
+      deletedBytes.addAndGet((long) newestKey.length + newest.length);
     }
   }
 

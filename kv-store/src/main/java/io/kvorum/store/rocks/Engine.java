@@ -203,6 +203,10 @@ final class Engine implements AutoCloseable {
     return db;
   }
 
+  Collector collector() {
+    return collector;
+  }
+
   // ---- reads ---------------------------------------------------------------------------------
 
   void checkReadable(long ts) {

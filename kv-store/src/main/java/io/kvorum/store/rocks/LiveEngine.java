@@ -126,6 +126,7 @@ final class LiveEngine implements AutoCloseable {
       }
       engine.checkWorking();
       Engine next = build.get();
+      engine.database().closing();
       leases.exclusively(
           () -> {
             Engine old = engine;

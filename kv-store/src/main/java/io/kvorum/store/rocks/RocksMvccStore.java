@@ -135,6 +135,11 @@ public final class RocksMvccStore implements CheckpointableStore {
     return property("rocksdb.total-sst-files-size");
   }
 
+  /** For a replica, which looks after the files of its store; no part of the API. */
+  public StoreFiles files() {
+    return new StoreFiles(live);
+  }
+
   /** A number that RocksDB tells about itself, even after a failure. */
   public long property(String name) {
     return live.looking(() -> live.get().database().property(name));

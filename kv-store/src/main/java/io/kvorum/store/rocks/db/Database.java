@@ -8,18 +8,25 @@ import io.kvorum.store.NativePath;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
+import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.Statistics;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -39,6 +46,12 @@ public final class Database implements RecordReader, AutoCloseable {
   private final WriteOptions raft;
   private final WriteOptions repeatable;
   private final NativeHandle handle;
+  private final AtomicLong writeSteps = new AtomicLong();
+  private final AtomicLong writtenBytes = new AtomicLong();
+
+  // Guarded by this.
+  private @Nullable CompactRangeOptions compaction;
+  private boolean closing;
 
   private Database(
       FailStop failStop,
@@ -173,11 +186,25 @@ public final class Database implements RecordReader, AutoCloseable {
   }
 
   private void write(WriteOptions options, WriteBatch batch) {
+    writtenBytes.addAndGet(batch.getDataSize());
+    writeSteps.incrementAndGet();
     try {
       db.write(options, batch);
     } catch (RocksDBException e) {
       throw failStop.fail("writing", e);
+    } finally {
+      writeSteps.incrementAndGet();
     }
+  }
+
+  /** Rises when a write begins and when it ends. May be asked of a closed database. */
+  public long writeSteps() {
+    return writeSteps.get();
+  }
+
+  /** The bytes of all writes since the open. May be asked of a closed database. */
+  public long writtenBytes() {
+    return writtenBytes.get();
   }
 
   /**
@@ -199,6 +226,55 @@ public final class Database implements RecordReader, AutoCloseable {
       db.compactRange();
     } catch (RocksDBException e) {
       throw failStop.fail("merging table files", e);
+    }
+  }
+
+  /**
+   * Compacts the table files between two keys into the last level. One thread at a time.
+   *
+   * @param from null: from the first key
+   * @param to null: to the last key
+   * @return false if it was cancelled
+   */
+  public boolean compact(byte @Nullable [] from, byte @Nullable [] to) {
+    try (CompactRangeOptions how = new CompactRangeOptions()) {
+      try {
+        synchronized (this) {
+          compaction = how.setExclusiveManualCompaction(false).setCanceled(closing);
+        }
+        db.compactRange(null, from, to, how);
+        return !how.canceled();
+      } catch (RocksDBException e) {
+        if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete) {
+          return false;
+        }
+        throw failStop.fail("compacting table files", e);
+      } finally {
+        synchronized (this) {
+          compaction = null;
+        }
+      }
+    }
+  }
+
+  /** Ends a running {@link #compact} early. May be asked of a closed database. */
+  public synchronized void cancelCompaction() {
+    if (compaction != null) {
+      compaction.setCanceled(true);
+    }
+  }
+
+  /** The table files in use. */
+  public List<LiveFileMetaData> tables() {
+    return db.getLiveFilesMetaData();
+  }
+
+  /** About how many bytes of table files the records {@code from <= key < to} take. */
+  public long fileBytes(byte[] from, byte[] to) {
+    try (Slice start = new Slice(from);
+        Slice limit = new Slice(to)) {
+      List<Range> range = List.of(new Range(start, limit));
+      return db.getApproximateSizes(range, SizeApproximationFlag.INCLUDE_FILES)[0];
     }
   }
 
@@ -259,6 +335,10 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /** To be called before a close waits for those who use the database. */
   public void closing() {
+    synchronized (this) {
+      closing = true;
+      cancelCompaction();
+    }
     BackgroundWork.closing(db);
   }
 

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.fsm.checkpoint;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** One file of a running replica's checkpoint, to be verified. Any thread. */
+public final class CheckpointFile {
+
+  private final CheckpointStorage storage;
+  private final BooleanSupplier installing;
+  private final Checkpoint checkpoint;
+  private final CheckpointManifest.Entry entry;
+
+  private CheckpointFile(
+      CheckpointStorage storage,
+      BooleanSupplier installing,
+      Checkpoint checkpoint,
+      CheckpointManifest.Entry entry) {
+    this.storage = storage;
+    this.installing = installing;
+    this.checkpoint = checkpoint;
+    this.entry = entry;
+  }
+
+  /** The files of the newest checkpoint. */
+  static List<CheckpointFile> newest(CheckpointStorage storage, BooleanSupplier installing) {
+    return storage.newest().stream()
+        .flatMap(
+            newest ->
+                newest.manifest().files().stream()
+                    .map(entry -> new CheckpointFile(storage, installing, newest, entry)))
+        .toList();
+  }
+
+  /** Where it is, as long as its checkpoint is kept. */
+  public Path path() {
+    return checkpoint.dir().resolve(entry.path());
+  }
+
+  /**
+   * Reads the file and the manifest, and compares both with their hashes.
+   *
+   * @return what is wrong; empty if they are sound, or a newer checkpoint has taken their place
+   */
+  public Optional<String> damage() {
+    try {
+      if (entry.equals(checkpoint.manifest().files().get(0))) { // once for all files
+        CheckpointManifest unused = CheckpointManifest.read(checkpoint.dir());
+      }
+      new CheckpointManifest(checkpoint.position(), List.of(entry)).verify(checkpoint.dir());
+      return Optional.empty();
+    } catch (IOException e) {
+      // An installation takes the whole directory away before it names the next checkpoint.
+      if (installing.getAsBoolean() || !storage.newest().equals(Optional.of(checkpoint))) {
+        return Optional.empty();
+      }
+      storage.distrust(checkpoint);
+      return Optional.of("the newest checkpoint is damaged: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.store.rocks;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.store.NativePath;
+import io.kvorum.store.codec.StoreKeys;
+import io.kvorum.store.rocks.db.Database;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+
+/**
+ * The table files of an open store: measures, compacts and verifies them. Public for the replica;
+ * no part of the API. Thread-safe. The counters never block, and begin anew with each generation.
+ */
+public final class StoreFiles {
+
+  private final LiveEngine live;
+
+  StoreFiles(LiveEngine live) {
+    this.live = live;
+  }
+
+  /** Rises when a write begins and when it ends, so it is odd while one waits for the disk. */
+  public long writeSteps() {
+    return live.get().database().writeSteps();
+  }
+
+  /** The bytes of all writes. */
+  public long writtenBytes() {
+    return live.get().database().writtenBytes();
+  }
+
+  /** About how many bytes of old versions were collected since the last {@link #compact}. */
+  public long collectedBytes() {
+    return live.get().collector().collectedBytes();
+  }
+
+  /** About how many bytes of table files the newest versions of these keys take. */
+  public long bytesOf(KeyRange keys) {
+    byte[] from = StoreKeys.newestFrom(keys.start());
+    byte[] to = StoreKeys.newestTo(keys.end());
+    return live.reading(() -> live.get().database().fileBytes(from, to));
+  }
+
+  /**
+   * Rewrites the table files without the collected versions, a slice of the keys at a time. One
+   * thread at a time.
+   *
+   * @param sliceBytes about how many bytes of files a slice has
+   * @param afterSlice lets go of other links to the replaced files; false ends the compaction
+   * @return false if it has ended early
+   */
+  public boolean compact(long sliceBytes, BooleanSupplier afterSlice) {
+    Collector collector = live.get().collector();
+    long collected = collector.collectedBytes();
+    List<byte[]> bounds = live.reading(() -> bounds(sliceBytes));
+    // From the end: there the undo records stand, which go without being written again.
+    for (int i = bounds.size(); i >= 0; i--) {
+      byte[] from = i == 0 ? null : bounds.get(i - 1);
+      byte[] to = i == bounds.size() ? null : bounds.get(i);
+      boolean compacted = live.reading(() -> live.get().database().compact(from, to));
+      if (!afterSlice.getAsBoolean() || !compacted) {
+        return false;
+      }
+    }
+    collector.compacted(collected);
+    return true;
+  }
+
+  private List<byte[]> bounds(long sliceBytes) {
+    Database db = live.get().database();
+    db.flush();
+    SortedMap<byte[], Long> ends = new TreeMap<>(Arrays::compareUnsigned);
+    db.tables().forEach(table -> ends.merge(table.largestKey(), table.size(), Long::sum));
+    List<byte[]> bounds = new ArrayList<>();
+    long bytes = 0;
+    for (Map.Entry<byte[], Long> end : ends.entrySet()) {
+      bytes += end.getValue();
+      if (bytes >= sliceBytes) {
+        bounds.add(end.getKey());
+        bytes = 0;
+      }
+    }
+    return bounds;
+  }
+
+  /** Ends the slice that is being compacted early, and {@link #compact} with it. */
+  public void cancelCompaction() {
+    live.get().database().cancelCompaction();
+  }
+
+  /** The table files in use. */
+  public List<Path> tables() {
+    return live.reading(() -> live.get().database().tables()).stream()
+        .map(table -> Path.of(table.path(), table.fileName()))
+        .toList();
+  }
+
+  /**
+   * Reads a table file and compares the checksum of each block. Damage does not stop the store.
+   *
+   * @return what is wrong; empty if the file is sound, or not in use any more
+   */
+  public Optional<String> damage(Path table) {
+    try (Options options = new Options();
+        SstFileReader reader = new SstFileReader(options)) {
+      reader.open(NativePath.of(table));
+      reader.verifyChecksum();
+      return Optional.empty();
+    } catch (RocksDBException e) {
+      return tables().contains(table)
+          ? Optional.of(table + " is damaged: " + e.getMessage())
+          : Optional.empty();
+    }
+  }
+}
