@@ -19,6 +19,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.groups.GroupsCommand;
 import io.kvorum.cli.large.MoveLargeCommand;
 import io.kvorum.cli.member.AddCommand;
+import io.kvorum.cli.member.InitCommand;
 import io.kvorum.cli.member.MembersCommand;
 import io.kvorum.cli.member.RemoveCommand;
 import io.kvorum.cli.member.ReplaceCommand;
@@ -51,6 +52,7 @@ import picocli.CommandLine.TypeConversionException;
       DemoCommand.class,
       ChaosCommand.class,
       CheckCommand.class,
+      InitCommand.class,
       MembersCommand.class,
       AddCommand.class,
       RemoveCommand.class,

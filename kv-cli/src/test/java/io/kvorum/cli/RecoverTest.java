@@ -3,13 +3,20 @@ package io.kvorum.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.LargeValue;
 import io.kvorum.raft.KvNode;
+import io.kvorum.store.DurableFiles;
+import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,6 +64,36 @@ final class RecoverTest {
             .cluster("kvorum-2")
             .start()) {
       assertThat(n2.kv().withTimeout(Duration.ofSeconds(60)).get(KEY)).isEqualTo(KEY);
+    }
+  }
+
+  @Test
+  void large_values_that_are_lacking_are_named_and_taken_from_elsewhere() throws IOException {
+    Path dir = folder.resolve("n1");
+    GeneratedValue value = new GeneratedValue(1, 9 << 20);
+    assertThat(Run.of("init", dir.toString(), "--id", "n1").code()).isZero();
+    assertThat(Run.of("init", dir.toString(), "--id", "n1").code()).isEqualTo(2);
+    try (KvNode node = KvNode.open(dir)) {
+      await().atMost(Duration.ofMinutes(1)).until(() -> node.featureLevel() > 1);
+      node.kv().putStream(KEY, value.stream());
+    }
+    Path other = Files.createDirectory(folder.resolve("other"));
+    Files.move(dir.resolve("parts"), other.resolve("parts"));
+    // Only the log knows the value now, as after a crash of a store that does not fsync.
+    DurableFiles.deleteTree(dir.resolve("store"));
+    Files.createDirectory(dir.resolve("store"));
+
+    assertThat(answering("no\n", "recover", dir.toString()).out())
+        .contains("lacks bytes of the large values")
+        .contains("\n  k\n");
+    assertThat(Run.of("recover", dir.toString(), "--yes", "--values-from", "nowhere").code())
+        .isEqualTo(2);
+    Run done = Run.of("recover", dir.toString(), "--yes", "--values-from", other.toString());
+    assertThat(done.out()).contains("Done.").doesNotContain("lacks");
+
+    try (KvNode node = KvNode.builder().dataDir(dir).cluster("kvorum-2").start();
+        LargeValue found = Objects.requireNonNull(node.kv().openStream(KEY))) {
+      value.check(found);
     }
   }
 

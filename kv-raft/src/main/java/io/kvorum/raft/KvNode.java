@@ -501,6 +501,30 @@ public final class KvNode implements AutoCloseable {
     Builder group(String peers);
 
     /**
+     * Addresses of some or all replicas, {@code host:port,host:port}, instead of {@link #group} and
+     * {@link #join}. Every replica may get the same list at every start, with its own {@link
+     * #peer(String, String)}. A replica on an empty directory joins the group of the seeds, and
+     * never founds one: {@link #start} throws UnavailableException if no seed answers within the
+     * request timeout. A group begins by {@link #init}, {@link #restore} or {@link Recovery}.
+     */
+    default Builder seeds(String addresses) {
+      throw new UnsupportedOperationException("this builder takes no seeds");
+    }
+
+    /**
+     * Founds a new group: prepares the data directory of its first replica, durably on return. Call
+     * it once, for one replica, and never as a part of the start: after a lost disk it could found
+     * a second group.
+     *
+     * @throws io.kvorum.api.InvalidArgumentException if the directory holds a replica's data, one
+     *     of the {@link #seeds} is a member of this cluster, or {@link #group} or {@link #join}
+     *     name other replicas; nothing was changed
+     */
+    default void init() {
+      throw new UnsupportedOperationException("this builder founds no group");
+    }
+
+    /**
      * Joins a running group, instead of {@link #group}. Give the addresses of one or more members,
      * {@code host:port,host:port}, and {@link #peer(String, String)} with the address under which
      * the others reach this replica. {@link #start} asks these members for all others. The replica
@@ -656,6 +680,10 @@ public final class KvNode implements AutoCloseable {
      * process alive: when {@code main} has ended, or thrown, and no thread of yours is left, the
      * process ends, as if it was killed; so a server waits for something, or closes the node and
      * ends. An interrupt does not break off a start that has begun; the thread stays interrupted.
+     *
+     * <p>A replica that is named alone, at a fixed address and on an empty directory, first listens
+     * for three election timeouts, 3 to 30 seconds. If a group calls it as its member, it joins
+     * that group. Otherwise it founds one.
      *
      * @throws UnavailableException if the calling thread is interrupted already
      * @throws io.kvorum.api.StoreLockedException if the directory is open already

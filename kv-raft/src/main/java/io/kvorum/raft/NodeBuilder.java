@@ -9,6 +9,8 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.raft.call.Deadline;
+import io.kvorum.raft.host.Bootstrap;
+import io.kvorum.raft.host.DataDirectory;
 import io.kvorum.raft.host.HostProcess;
 import io.kvorum.raft.host.Member;
 import io.kvorum.raft.host.MemberNames;
@@ -80,6 +82,7 @@ final class NodeBuilder implements KvNode.Builder {
   private boolean insecureTransport;
   private Transport transport = Transport.PLAIN;
   private List<String> join = List.of();
+  private List<String> seeds = List.of();
   private @Nullable NodeListener listener;
   private @Nullable Function<String, Optional<String>> addresses;
 
@@ -116,13 +119,23 @@ final class NodeBuilder implements KvNode.Builder {
 
   @Override
   public KvNode.Builder join(String addresses) {
+    join = addressList(addresses);
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder seeds(String addresses) {
+    seeds = addressList(addresses);
+    return this;
+  }
+
+  private static List<String> addressList(String addresses) {
     ArgumentChecks.notNull(addresses, "addresses");
     List<String> given = new ArrayList<>();
     for (String address : addresses.split(",", -1)) {
       given.add(Member.of("joined", address.trim()).address());
     }
-    join = List.copyOf(given);
-    return this;
+    return List.copyOf(given);
   }
 
   @Override
@@ -305,6 +318,11 @@ final class NodeBuilder implements KvNode.Builder {
   }
 
   @Override
+  public void init() {
+    DataDirectory.init(settings());
+  }
+
+  @Override
   public KvNode start() {
     NodeSettings settings = settings();
     MemberNames.check(settings.self().id(), settings.members());
@@ -332,6 +350,10 @@ final class NodeBuilder implements KvNode.Builder {
       throw new InvalidArgumentException(
           "a replica that joins a group needs peer(id, address), and no group: the members tell"
               + " it");
+    }
+    if (!seeds.isEmpty() && (peer == null || group != null || !join.isEmpty())) {
+      throw new InvalidArgumentException(
+          "a replica with seeds needs peer(id, address), and neither group nor join");
     }
     Member self = peer;
     Map<String, Member> members = group;
@@ -377,11 +399,19 @@ final class NodeBuilder implements KvNode.Builder {
         uploadTimeToLive,
         epochMillis,
         route,
-        join,
+        seeds.isEmpty() ? join : seeds,
+        bootstrap(self, members.size()),
         listener,
         transport,
         addresses,
         true);
+  }
+
+  private Bootstrap bootstrap(Member self, int members) {
+    if (!seeds.isEmpty()) {
+      return Bootstrap.SEEDS;
+    }
+    return members == 1 && join.isEmpty() && self.port() != 0 ? Bootstrap.LONE : Bootstrap.NAMED;
   }
 
   /*

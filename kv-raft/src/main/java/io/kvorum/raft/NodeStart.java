@@ -9,10 +9,12 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.access.Door;
 import io.kvorum.raft.access.RouteCalls;
 import io.kvorum.raft.group.ReplicaState;
+import io.kvorum.raft.host.Bootstrap;
 import io.kvorum.raft.host.Host;
 import io.kvorum.raft.host.HostProcess;
 import io.kvorum.raft.host.Joining;
 import io.kvorum.raft.host.ListenAddress;
+import io.kvorum.raft.host.LoneStart;
 import io.kvorum.raft.host.NodeMemory;
 import io.kvorum.raft.host.NodeSettings;
 import io.kvorum.raft.host.Opened;
@@ -35,8 +37,9 @@ final class NodeStart {
     this.settings = settings;
   }
 
-  static KvNode start(NodeSettings settings) {
+  static KvNode start(NodeSettings given) {
     HostProcess.protect();
+    NodeSettings settings = given.bootstrap() == Bootstrap.LONE ? LoneStart.resolve(given) : given;
     if (!settings.join().isEmpty()) {
       return new NodeStart(Joining.withMembers(settings)).run();
     }

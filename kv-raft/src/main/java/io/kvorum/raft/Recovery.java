@@ -2,26 +2,37 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
+import io.kvorum.fsm.interpret.PartReads;
+import io.kvorum.fsm.wire.Part;
+import io.kvorum.raft.backup.BackupParts;
 import io.kvorum.raft.host.DataDirectory;
+import io.kvorum.raft.host.HistoryFork;
 import io.kvorum.raft.host.Member;
 import io.kvorum.raft.host.NodeSettings;
 import io.kvorum.raft.host.ReplicaIdentity;
-import io.kvorum.raft.log.LastEntry;
 import io.kvorum.raft.log.RaftLogTail;
+import io.kvorum.raft.log.StoredLog;
 import io.kvorum.raft.member.Acquaintances;
 import io.kvorum.raft.member.StoredMembers;
+import io.kvorum.raft.parts.PartStore;
+import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -45,6 +56,8 @@ public final class Recovery implements AutoCloseable {
 
   private static final int LONGEST_ENTRY_BYTES = NodeSettings.MAX_VALUE_BYTES + 2 * 1024 * 1024;
 
+  private static final String SCRATCH = "recovery";
+
   private final Path dir;
   private final DirectoryLock lock;
   private final ReplicaIdentity identity;
@@ -65,14 +78,18 @@ public final class Recovery implements AutoCloseable {
               + dir
               + " was still getting its copy of the data: recover from another replica");
     }
-    Path before = DataDirectory.log(dir, identity.recovers());
-    this.log = Files.exists(before) ? before : DataDirectory.log(dir, identity.cluster());
+    // An interrupted recovery leaves the old log, the new one, or none.
+    this.log =
+        DurableFiles.list(dir.resolve("raft")).stream()
+            .map(group -> group.resolve("current"))
+            .filter(Files::isDirectory)
+            .findFirst()
+            .orElse(DataDirectory.log(dir, identity.cluster()));
     this.members = new TreeMap<>(StoredMembers.read(log));
     RaftLogTail.Result unused = RaftLogTail.check(log, LONGEST_ENTRY_BYTES);
-    try (CheckpointableStore store =
-        RocksMvccStore.open(dir.resolve("store"), StoreOptions.defaults())) {
+    try (CheckpointableStore store = openStore(dir)) {
       LogPosition applied = store.appliedPosition();
-      this.last = LastEntry.of(log).filter(entry -> entry.isAfter(applied)).orElse(applied);
+      this.last = StoredLog.last(log).filter(entry -> entry.isAfter(applied)).orElse(applied);
       this.written = Instant.ofEpochMilli(store.lastCommitTs() >>> 16);
     }
   }
@@ -100,7 +117,7 @@ public final class Recovery implements AutoCloseable {
         throw e;
       }
     } catch (IOException e) {
-      throw failed(dir, e);
+      throw DataDirectory.unusable(dir, e);
     }
   }
 
@@ -130,8 +147,65 @@ public final class Recovery implements AutoCloseable {
   }
 
   /**
-   * Makes this replica the only member of a new cluster; durable on return. After a crash in the
-   * middle, the replica starts only when this call was repeated.
+   * The keys of large values whose bytes this replica lacks, in order. Such a value cannot be read
+   * in the new group. Reads all large values.
+   */
+  public List<byte[]> incompleteValues() {
+    return completeValues(List.of());
+  }
+
+  /**
+   * Copies the bytes of large values that this replica lacks; durable on return. Nothing else
+   * changes.
+   *
+   * @param sources data directories of other replicas, backups, or folders of backups
+   * @return the values that are still incomplete, as {@link #incompleteValues}
+   * @throws InvalidArgumentException if a source is no directory
+   */
+  public List<byte[]> completeValues(List<Path> sources) {
+    ArgumentChecks.notNull(sources, "sources");
+    try (Scratch scratch = Scratch.in(dir)) {
+      List<Path> directories = new ArrayList<>();
+      for (Path source : sources) {
+        if (!Files.isDirectory(source)) {
+          throw new InvalidArgumentException(source + " is neither a data directory nor a backup");
+        }
+        directories.addAll(BackupParts.in(source));
+      }
+      // On a copy: the end of the log counts as committed only when the recovery begins.
+      Path checkpoint = scratch.path().resolve("checkpoint");
+      try (CheckpointableStore store = openStore(dir)) {
+        LogPosition unused = store.checkpoint(checkpoint);
+      }
+      try (CheckpointableStore copy = openStore(scratch.path())) {
+        copy.installCheckpoint(checkpoint);
+        StoredLog.applyAll(log, copy);
+        return PartReads.keys(copy, lackingAfterCopying(copy, directories));
+      }
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dir, e);
+    }
+  }
+
+  private Set<Part> lackingAfterCopying(CheckpointableStore store, List<Path> directories)
+      throws IOException {
+    PartStore parts = PartStore.open(dir.resolve("parts"));
+    Set<Part> wanted = new HashSet<>();
+    long unused = PartReads.visit(store, wanted::add);
+    Set<Part> lacking = new HashSet<>();
+    for (Part part : wanted) {
+      if (parts.read(part) == null) {
+        BackupParts.find(part, directories)
+            .ifPresentOrElse(
+                bytes -> parts.store(part, ByteBuffer.wrap(bytes)), () -> lacking.add(part));
+      }
+    }
+    return lacking;
+  }
+
+  /**
+   * Makes this replica the only member of a new cluster, with a new history; durable on return.
+   * After a crash in the middle, the replica starts only when this call was repeated.
    *
    * @param cluster the name of the new cluster
    * @param address {@code host:port} at which the others will reach the replica
@@ -139,29 +213,31 @@ public final class Recovery implements AutoCloseable {
    *     the form {@code host:port}
    */
   public void begin(String cluster, String address) {
-    String replica = Member.of(replica(), address).id();
+    Member unused = Member.of(replica(), address);
     if (cluster.isBlank() || cluster.equals(cluster())) {
       throw new InvalidArgumentException(
           "the new cluster needs a name other than \"" + cluster() + "\"");
     }
-    try {
+    try (Scratch scratch = Scratch.in(dir);
+        CheckpointableStore store = openStore(dir)) {
       identity.beginRecovery(cluster);
-      StoredMembers.replace(log, last, replica, address);
-      Path renamed = DataDirectory.log(dir, cluster);
-      if (!log.equals(renamed)) {
-        Files.move(log.resolve("..").normalize(), renamed.resolve("..").normalize());
-        DurableFiles.sync(dir.resolve("raft"));
+      StoredLog.applyAll(log, store);
+      // The store holds everything now. A rename leaves no half of a log behind.
+      for (Path group : DurableFiles.list(dir.resolve("raft"))) {
+        DurableFiles.rename(group, scratch.path().resolve(group.getFileName()));
       }
+      DurableFiles.sync(dir.resolve("raft"));
+      HistoryFork.begin(store, dir, cluster);
       Acquaintances.forget(dir);
       identity.endRecovery();
     } catch (IOException e) {
-      throw failed(dir, e);
+      throw DataDirectory.unusable(dir, e);
     }
   }
 
-  private static StoreFailedException failed(Path dir, IOException e) {
-    return new StoreFailedException(
-        "the data directory " + dir + " cannot be used: " + DiskError.reason(e), e);
+  private static CheckpointableStore openStore(Path dir) {
+    return RocksMvccStore.open(
+        dir.resolve("store"), StoreOptions.defaults().withFsmSyncMode(SyncMode.SYNC));
   }
 
   @Override
@@ -169,7 +245,20 @@ public final class Recovery implements AutoCloseable {
     try {
       lock.close();
     } catch (IOException e) {
-      throw failed(dir, e);
+      throw DataDirectory.unusable(dir, e);
+    }
+  }
+
+  /* A directory for the length of one call. */
+  private record Scratch(Path path) implements AutoCloseable {
+    static Scratch in(Path dir) throws IOException {
+      DurableFiles.deleteTree(dir.resolve(SCRATCH));
+      return new Scratch(Files.createDirectory(dir.resolve(SCRATCH)));
+    }
+
+    @Override
+    public void close() throws IOException {
+      DurableFiles.deleteTree(path);
     }
   }
 }

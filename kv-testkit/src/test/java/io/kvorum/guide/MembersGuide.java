@@ -11,18 +11,18 @@ final class MembersGuide {
 
   private MembersGuide() {}
 
-  // guide: first
-  /** Starts a group of one replica that others can join later. */
-  static KvNode first(Path dir, String address) {
-    return KvNode.builder().dataDir(dir).peer("n1", address).start();
+  // guide: start
+  /** The same code starts every replica, each time. */
+  static KvNode start(Path dir, String id, String address, String seeds) {
+    return KvNode.builder().dataDir(dir).peer(id, address).seeds(seeds).start();
   }
 
   // guide ends
 
-  // guide: join
-  /** Joins a running group; any of its members will do. */
-  static KvNode join(Path dir, String id, String address, String member) {
-    return KvNode.builder().dataDir(dir).peer(id, address).join(member).start();
+  // guide: found
+  /** Run this once, for one replica, and never as a part of the start. */
+  static void found(Path dir, String id, String address, String seeds) {
+    KvNode.builder().dataDir(dir).peer(id, address).seeds(seeds).init();
   }
 
   // guide ends

@@ -26,10 +26,11 @@ class MembersGuideTest {
     List<Integer> ports = FreePorts.choose(2);
     String firstAddress = "127.0.0.1:" + ports.get(0);
     String secondAddress = "127.0.0.1:" + ports.get(1);
-    try (KvNode first = MembersGuide.first(folder.resolve("n1"), firstAddress)) {
+    String seeds = firstAddress + "," + secondAddress;
+    MembersGuide.found(folder.resolve("n1"), "n1", firstAddress, seeds);
+    try (KvNode first = MembersGuide.start(folder.resolve("n1"), "n1", firstAddress, seeds)) {
       var unused = first.kv().put("a".getBytes(UTF_8), "b".getBytes(UTF_8));
-      try (KvNode second =
-          MembersGuide.join(folder.resolve("n2"), "n2", secondAddress, firstAddress)) {
+      try (KvNode second = MembersGuide.start(folder.resolve("n2"), "n2", secondAddress, seeds)) {
         await()
             .atMost(Duration.ofMinutes(1))
             .until(
@@ -55,7 +56,7 @@ class MembersGuideTest {
   void theReplicaThatIsLeftBeginsANewGroup() {
     Path dir = folder.resolve("left");
     String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
-    try (KvNode old = MembersGuide.first(dir, address)) {
+    try (KvNode old = KvNode.open(dir)) {
       var unused = old.kv().put("a".getBytes(UTF_8), "b".getBytes(UTF_8));
     }
     // javadoc: Recovery
@@ -65,7 +66,12 @@ class MembersGuideTest {
     }
     // javadoc ends
     try (KvNode left =
-        KvNode.builder().dataDir(dir).peer("n1", address).cluster("orders-2").start()) {
+        KvNode.builder()
+            .dataDir(dir)
+            .peer("n1", address)
+            .seeds(address)
+            .cluster("orders-2")
+            .start()) {
       assertThat(left.kv().get("a".getBytes(UTF_8))).isEqualTo("b".getBytes(UTF_8));
     }
   }

@@ -7,8 +7,8 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.raft.host.DataDirectory;
 import io.kvorum.raft.host.NodeSettings;
 import io.kvorum.raft.host.ReplicaIdentity;
-import io.kvorum.raft.log.LastEntry;
 import io.kvorum.raft.log.RaftLogTail;
+import io.kvorum.raft.log.StoredLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,6 +56,6 @@ final class UnappliedLog {
     }
     Path log = DataDirectory.log(dir, owner.cluster());
     RaftLogTail.Result unused = RaftLogTail.check(log, LONGEST_ENTRY_BYTES);
-    return LastEntry.of(log);
+    return StoredLog.last(log);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.recover;
 
+import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.Recovery;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -8,7 +9,10 @@ import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -63,6 +67,14 @@ public final class RecoverCommand implements Callable<Integer> {
       description = "name of the new cluster (default: the old one with a number)")
   private @Nullable String cluster;
 
+  @Option(
+      names = "--values-from",
+      paramLabel = "DIR",
+      description =
+          "a data directory or a folder of backups with large values that this replica"
+              + " lacks; may be repeated")
+  private List<Path> valuesFrom = new ArrayList<>();
+
   @Option(names = "--yes", description = "do not ask")
   private boolean yes;
 
@@ -101,14 +113,29 @@ public final class RecoverCommand implements Callable<Integer> {
           recovery.last().term(),
           recovery.written(),
           name);
+      tellIncomplete(out, recovery.completeValues(valuesFrom));
+      if (Files.isDirectory(dir.resolve("groups"))) {
+        out.println(
+            "Further groups of this node do not go on in the new cluster: restore them from a backup.");
+      }
       if (!yes && !isConfirmed(out)) {
-        out.println("Nothing was changed.");
+        out.println(
+            valuesFrom.isEmpty() ? "Nothing was changed." : "Only large values were copied.");
         out.flush();
         return NOT_DONE;
       }
       recovery.begin(name, address);
       tellWhatIsNext(out, replica, address, name, wanted);
       return DONE;
+    }
+  }
+
+  private static void tellIncomplete(PrintWriter out, List<byte[]> keys) {
+    if (!keys.isEmpty()) {
+      out.println(
+          "This replica lacks bytes of the large values of these keys. They are lost, unless"
+              + " --values-from names another replica's directory or a backup that has them:");
+      keys.forEach(key -> out.println("  " + Shown.bytes(key)));
     }
   }
 
@@ -132,6 +159,9 @@ public final class RecoverCommand implements Callable<Integer> {
                 where,
                 name,
                 address));
+    out.println(
+        "With seeds(...) on all replicas in place of join(...), a lost disk can never found a second"
+            + " group.");
     out.flush();
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.checkpoint;
 
+import io.kvorum.api.LogPosition;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,6 +26,11 @@ public final class CheckpointCheck {
         .filter(dir -> Files.exists(dir.resolve(CheckpointManifest.FILE_NAME)))
         .sorted()
         .toList();
+  }
+
+  /** Whether one of {@link #checkpoints} holds entries after a position, by its name. */
+  public static boolean isAhead(Path checkpoint, LogPosition position) {
+    return Checkpoint.positionOf(checkpoint).orElseThrow().index() > position.index();
   }
 
   /**

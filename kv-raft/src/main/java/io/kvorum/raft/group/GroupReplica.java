@@ -22,6 +22,7 @@ import io.kvorum.raft.health.DiskUse;
 import io.kvorum.raft.health.Health;
 import io.kvorum.raft.health.Observation;
 import io.kvorum.raft.health.Statistics;
+import io.kvorum.raft.host.Bootstrap;
 import io.kvorum.raft.host.GroupSeat;
 import io.kvorum.raft.host.Host;
 import io.kvorum.raft.host.NodeSettings;
@@ -183,6 +184,9 @@ public final class GroupReplica {
             state.events()::broken);
     Identities identities = seat.identities();
     seat.port().connect(server.group(), greetings, identities);
+    if (settings.bootstrap() == Bootstrap.LONE) {
+      new SplitBrain(server, state, host.directory().identity()).watch(seat.port().calls());
+    }
     this.admission = seat.admission();
     this.admitting =
         new Admitting(

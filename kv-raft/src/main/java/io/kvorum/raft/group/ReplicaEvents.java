@@ -27,6 +27,7 @@ final class ReplicaEvents implements ReplicaListener {
   private final AppliedWaiters waiters;
   private final Serving serving;
   private final Runnable discardLog;
+  private final Runnable noteHistory;
   private final Observation observation;
   private final boolean isFirst;
   private volatile @Nullable PeerService service;
@@ -36,6 +37,7 @@ final class ReplicaEvents implements ReplicaListener {
 
   /**
    * @param discardLog removes the entries of the Raft log, which is not open
+   * @param noteHistory run after entries were applied, before a read can see them
    * @param isFirst whether it is the first group of its node
    */
   ReplicaEvents(
@@ -43,12 +45,14 @@ final class ReplicaEvents implements ReplicaListener {
       AppliedWaiters waiters,
       Serving serving,
       Runnable discardLog,
+      Runnable noteHistory,
       Observation observation,
       boolean isFirst) {
     this.store = store;
     this.waiters = waiters;
     this.serving = serving;
     this.discardLog = discardLog;
+    this.noteHistory = noteHistory;
     this.observation = observation;
     this.isFirst = isFirst;
   }
@@ -70,6 +74,7 @@ final class ReplicaEvents implements ReplicaListener {
 
   @Override
   public void applied(LogPosition position) {
+    noteHistory.run();
     waiters.advance(position, store.lastCommitTs());
   }
 

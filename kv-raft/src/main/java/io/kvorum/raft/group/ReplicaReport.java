@@ -10,6 +10,7 @@ import io.kvorum.raft.server.GroupServer;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 
 /** What a replica tells an operator of itself; it asks nobody. */
 record ReplicaReport(
@@ -31,6 +32,7 @@ record ReplicaReport(
         "last_commit",
         last == 0 ? "none" : Instant.ofEpochMilli(LogTime.millisOf(last)).toString());
     lines.put("feature_level", String.valueOf(FeatureLevel.of(state.store())));
+    lines.put("history", Objects.toString(host.directory().identity().history(), "none"));
     lines.put("disk_low", String.valueOf(host.reserve().isLow()));
     lines.put("failure", state.serving().failure().map(String::valueOf).orElse("none"));
     return lines;

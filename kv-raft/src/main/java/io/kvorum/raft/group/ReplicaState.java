@@ -10,6 +10,7 @@ import io.kvorum.raft.host.Host;
 import io.kvorum.raft.host.HostedGroup;
 import io.kvorum.raft.host.NodeSettings;
 import io.kvorum.raft.host.Opened;
+import io.kvorum.raft.host.ReplicaIdentity;
 import io.kvorum.raft.log.RaftLogTail;
 import io.kvorum.raft.read.AppliedWaiters;
 import io.kvorum.raft.tls.Speaker;
@@ -49,6 +50,8 @@ public record ReplicaState(
                 host.directory().store(),
                 settings.storeOptions().withMemoryBudget(host.memory().store()),
                 host.cache()));
+    ReplicaIdentity identity = host.directory().identity();
+    identity.noteHistory(store);
     Path logDir = host.directory().log(settings);
     RaftLogTail.Result log = RaftLogTail.check(logDir, settings.maxEntryBytes());
     Serving serving = new Serving(host.id(), host.parts().activity());
@@ -61,6 +64,11 @@ public record ReplicaState(
             applied,
             serving,
             () -> RaftLogTail.discard(logDir),
+            () -> {
+              if (identity.history() == null) {
+                identity.noteHistory(store);
+              }
+            },
             observation,
             settings.isFirst());
     KvStateMachine machine =

@@ -2,6 +2,7 @@
 package io.kvorum.raft.host;
 
 import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.member.Acquaintances;
 import io.kvorum.store.DirectoryLock;
@@ -60,9 +61,34 @@ public final class DataDirectory implements AutoCloseable {
         throw e;
       }
     } catch (IOException e) {
-      throw new StoreFailedException(
-          "the data directory " + root + " cannot be used: " + DiskError.reason(e), e);
+      throw unusable(root, e);
     }
+  }
+
+  /** The error for a data directory that cannot be read or written. */
+  public static StoreFailedException unusable(Path root, IOException e) {
+    return new StoreFailedException(
+        "the data directory " + root + " cannot be used: " + DiskError.reason(e), e);
+  }
+
+  /**
+   * Prepares the directory of the first replica of a new group; durable on return.
+   *
+   * @throws InvalidArgumentException if it holds a replica's data, a seed answers, or the settings
+   *     name a group; nothing was changed
+   */
+  public static void init(NodeSettings settings) {
+    if (!settings.mayFound()) {
+      throw new InvalidArgumentException(
+          "a group is founded by one replica: give it seeds(...), and neither group nor join");
+    }
+    if (ReplicaIdentity.find(settings.dataDir()).isPresent()) {
+      throw new InvalidArgumentException(
+          settings.dataDir()
+              + " holds the data of a replica already; a group is founded once, not at each start");
+    }
+    Joining.checkNoGroup(settings);
+    open(settings).close();
   }
 
   /** Where Ratis keeps the log of the group, in the data directory with that path. */

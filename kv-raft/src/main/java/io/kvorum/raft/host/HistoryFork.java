@@ -62,7 +62,7 @@ public final class HistoryFork {
         .forEach(id -> entries.add(List.of(new Request.Settled(id))));
     LogPosition last = store.appliedPosition();
     // In the old term the log of the old group may go on in another way.
-    long term = Math.max(last.term() + 1, now / 1000);
+    long term = Math.max(last.term() + 1, now);
     try (LogReplay replay = new LogReplay(store, MvccStore.LATEST)) {
       for (List<Request> requests : entries) {
         last = new LogPosition(term, last.index() + 1);
@@ -86,7 +86,7 @@ public final class HistoryFork {
             .build()) {
       storage.initialize();
       // No replica of the old group has been in this term, so its log cannot pass for this one's.
-      long above = Math.max(store.appliedPosition().term() + 1, System.currentTimeMillis() / 1000);
+      long above = store.appliedPosition().term() + 1;
       storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(above, null));
       CheckpointExport.begin(
           store,

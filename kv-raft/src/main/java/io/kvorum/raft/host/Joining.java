@@ -41,7 +41,13 @@ public final class Joining {
     } catch (IOException e) {
       found = Map.of(); // a damaged log is told of when it is opened
     }
-    if (!found.containsKey(settings.self().id())) {
+    boolean founds =
+        found.isEmpty()
+            && settings.bootstrap() == Bootstrap.SEEDS
+            && ReplicaIdentity.find(settings.dataDir())
+                .filter(ReplicaIdentity::isAlone)
+                .isPresent();
+    if (!founds && !found.containsKey(settings.self().id())) {
       found = ask(settings);
     }
     Map<String, Member> members = new LinkedHashMap<>();
@@ -59,12 +65,8 @@ public final class Joining {
       for (String address : settings.join()) {
         long millis = Math.max(1, deadline.atMost(longest).remainingMillis());
         String why;
-        try (PeerLinks links = link(settings, address)) {
-          PeerAnswer answer =
-              links
-                  .ask(address, new PeerRequest.AskMembers())
-                  .orTimeout(millis, TimeUnit.MILLISECONDS)
-                  .join();
+        try {
+          PeerAnswer answer = askMembers(settings, address, millis);
           if (answer instanceof PeerAnswer.Members members) {
             check(settings, address, members);
             return members.addresses();
@@ -84,10 +86,44 @@ public final class Joining {
                 + " is to join has answered within "
                 + settings.requestTimeout()
                 + ": "
-                + silent,
+                + silent
+                + (settings.bootstrap() == Bootstrap.SEEDS
+                    ? ". If the group is new, found it with kv init on one replica"
+                    : ""),
             null);
       }
       Waiting.pause(PAUSE_NANOS, "while a group was joined");
+    }
+  }
+
+  /** Refuses to found a group if one of the seeds is a member of it already. */
+  static void checkNoGroup(NodeSettings settings) {
+    for (String address : settings.join()) {
+      PeerAnswer answer;
+      try {
+        answer =
+            askMembers(
+                settings, address, settings.requestTimeout().toMillis() / settings.join().size());
+      } catch (CompletionException e) {
+        continue; // the seeds of a new group do not run yet
+      }
+      if (answer instanceof PeerAnswer.Members members && members.group().equals(group(settings))) {
+        throw new InvalidArgumentException(
+            "cluster "
+                + settings.cluster()
+                + " exists already, at "
+                + address
+                + "; start this replica without init, and it joins");
+      }
+    }
+  }
+
+  private static PeerAnswer askMembers(NodeSettings settings, String address, long millis) {
+    try (PeerLinks links = link(settings, address)) {
+      return links
+          .ask(address, new PeerRequest.AskMembers())
+          .orTimeout(millis, TimeUnit.MILLISECONDS)
+          .join();
     }
   }
 
@@ -112,6 +148,14 @@ public final class Joining {
               + " is not of cluster "
               + settings.cluster()
               + ": check join and cluster");
+    }
+    if (members.self().equals(settings.self().id())) {
+      throw new InvalidArgumentException(
+          "the replica at "
+              + address
+              + " is called "
+              + members.self()
+              + " too: give each replica an id of its own");
     }
   }
 }

@@ -64,6 +64,7 @@ public record NodeSettings(
     LongSupplier epochMillis,
     UnaryOperator<Route> route,
     List<String> join,
+    Bootstrap bootstrap,
     @Nullable NodeListener listener,
     Transport transport,
     @Nullable Function<String, Optional<String>> addresses,
@@ -141,7 +142,17 @@ public record NodeSettings(
 
   /** The same with all members of the group that is joined. */
   NodeSettings withMembers(Collection<Member> all) {
-    return with(self, List.copyOf(all));
+    return with(self, List.copyOf(all), join, bootstrap);
+  }
+
+  /** The same for a lone replica that joins the group at these addresses. */
+  NodeSettings calledBy(List<String> group) {
+    return with(self, members, group, Bootstrap.CALLED);
+  }
+
+  /** Whether these settings fit the first replica of a new or restored group. */
+  boolean mayFound() {
+    return members.size() == 1 && (join.isEmpty() || bootstrap == Bootstrap.SEEDS);
   }
 
   /**
@@ -175,6 +186,7 @@ public record NodeSettings(
         epochMillis,
         route,
         toJoin,
+        Bootstrap.NAMED,
         null,
         transport,
         addresses,
@@ -184,10 +196,10 @@ public record NodeSettings(
   /** The same with another port for the only member. */
   public NodeSettings withPort(int port) {
     Member member = self.withPort(port);
-    return with(member, List.of(member));
+    return with(member, List.of(member), join, bootstrap);
   }
 
-  private NodeSettings with(Member replica, List<Member> all) {
+  private NodeSettings with(Member replica, List<Member> all, List<String> toJoin, Bootstrap how) {
     return new NodeSettings(
         dataDir,
         replica,
@@ -207,7 +219,8 @@ public record NodeSettings(
         uploadTimeToLive,
         epochMillis,
         route,
-        join,
+        toJoin,
+        how,
         listener,
         transport,
         addresses,

@@ -8,6 +8,7 @@ import io.kvorum.raft.member.GuardedServices;
 import io.kvorum.raft.member.Identities;
 import io.kvorum.raft.member.KnownMembers;
 import io.kvorum.raft.member.PortGuard;
+import io.kvorum.raft.peer.HistoryPrefix;
 import io.kvorum.raft.peer.Keepalive;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerEndpoint;
@@ -57,6 +58,7 @@ public final class RaftPort {
   private final RaftServer raft;
   private final Hosted hosted;
   private final PortGuard guard;
+  private final GroupCalls calls;
   private final Followers followers;
   private final Heartbeats heartbeats;
   private final GroupSeat first;
@@ -71,10 +73,10 @@ public final class RaftPort {
       AppendsInTurn appends,
       Admissions admissions) {
 
-    Admission begin(RaftGroupId id, HostedGroup group) {
+    Admission begin(RaftGroupId id, HostedGroup group, ReplicaIdentity identity) {
       groups.put(id.getUuid(), group);
       appends.add(id, group);
-      return admissions.begin(id);
+      return admissions.begin(id, identity::history);
     }
 
     void connect(RaftGroupId id, GroupServer server) {
@@ -117,7 +119,9 @@ public final class RaftPort {
             new ConcurrentHashMap<>(),
             new AppendsInTurn(MAX_APPEND_WAIT.toMillis()),
             new Admissions());
-    Admission admission = hosted.begin(id, group);
+    ReplicaIdentity identity = host.directory().identity();
+    Admission admission = hosted.begin(id, group, identity);
+    this.calls = new GroupCalls(settings);
     this.guard = new PortGuard(PeerEndpoint.SERVICE, hosted.admissions());
     this.followers = new Followers();
     this.heartbeats =
@@ -125,10 +129,14 @@ public final class RaftPort {
             followers, hosted.servers()::get, guard::mayPass, settings.electionMin().toMillis());
     PeerEndpoint endpoint =
         new PeerEndpoint(
-            (request, speaker) ->
-                PeerGrammar.isForGroups(request)
-                    ? heartbeats.answer(request, speaker)
-                    : hosted.answer(request, speaker));
+            (message, speaker) ->
+                HistoryPrefix.answer(
+                    identity.history(),
+                    message,
+                    request ->
+                        PeerGrammar.isForGroups(request)
+                            ? heartbeats.answer(request, speaker)
+                            : hosted.answer(request, speaker)));
     Parameters parameters = new Parameters();
     Transport transport = settings.transport();
     this.releaseHost = transport.serve(settings.self().host());
@@ -141,7 +149,8 @@ public final class RaftPort {
         parameters,
         (builder, types) ->
             transport.secure(
-                endpoint.addTo(hosted.appends().customize(builder, types).intercept(guard)),
+                endpoint.addTo(
+                    hosted.appends().customize(builder, types).intercept(guard).intercept(calls)),
                 RaftSettings.messageBytes(settings)));
     this.properties =
         new ServerProperties(
@@ -172,6 +181,7 @@ public final class RaftPort {
                 dialling,
                 RaftSettings.messageBytes(settings),
                 RaftSettings.linkTimeout(settings)));
+    links.speakFor(identity::history);
     opened.add(heartbeats).start(host.id(), links::ask);
     host.timer()
         .every(
@@ -197,6 +207,11 @@ public final class RaftPort {
     return new RaftPort(host, group, opened);
   }
 
+  /** Hears the groups that count this node as a member. */
+  public GroupCalls calls() {
+    return calls;
+  }
+
   /** The place of the first group. */
   public GroupSeat first() {
     return first;
@@ -206,7 +221,7 @@ public final class RaftPort {
   public GroupSeat add(Host host, HostedGroup group, Opened opened) throws IOException {
     RaftGroup raftGroup = host.settings().raftGroup();
     RaftGroupId id = raftGroup.getGroupId();
-    Admission admission = hosted.begin(id, group);
+    Admission admission = hosted.begin(id, group, host.directory().identity());
     AutoCloseable unused = opened.add(() -> remove(id.getUuid()));
     begin(raftGroup, RaftSettings.of(host.settings(), host.memory(), host.directory().raft()));
     GroupServer server = new GroupServer(raft, id);

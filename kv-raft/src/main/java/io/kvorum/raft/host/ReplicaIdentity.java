@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.host;
 
+import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.member.Memory;
 import io.kvorum.raft.member.Start;
 import io.kvorum.raft.member.StoredMembers;
@@ -18,9 +20,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,11 +43,14 @@ import org.jspecify.annotations.Nullable;
  * votesAbove  a term up to which it may have promised something that the directory does not hold
  * beganWith   the starts of the others with which the group began, with spaces between them
  * recovers    the cluster's name before a {@link io.kvorum.raft.Recovery} that has not ended yet
+ * history     the id of the history that the log and the store belong to, once it was applied
+ * calledBy    addresses of the group that a lone start has joined, with spaces between them
+ * fencedBy    the member of another group that has called this lone founder; it starts no more
  * </pre>
  *
  * <p>The released version 0.1 knows the first two alone. A directory of that version has been there
- * from the first promise on, so it remembers. Only the owner of the directory's lock uses this; of
- * its threads, one at a time writes.
+ * from the first promise on, so it remembers. Only the owner of the directory's lock uses this.
+ * Thread-safe.
  */
 public final class ReplicaIdentity implements Memory {
 
@@ -57,15 +64,21 @@ public final class ReplicaIdentity implements Memory {
   private static final String VOTES_ABOVE = "votesAbove";
   private static final String BEGAN_WITH = "beganWith";
   private static final String RECOVERS = "recovers";
+  private static final String HISTORY = "history";
+  private static final String CALLED_BY = "calledBy";
+  private static final String FENCED_BY = "fencedBy";
 
   private final Path file;
   private final Properties properties;
   private final Set<String> members;
+  private volatile @Nullable UUID history;
 
   private ReplicaIdentity(Path file, Properties properties, Set<String> members) {
     this.members = members;
     this.file = file;
     this.properties = properties;
+    String id = properties.getProperty(HISTORY);
+    this.history = id == null ? null : UUID.fromString(id);
   }
 
   /**
@@ -94,9 +107,14 @@ public final class ReplicaIdentity implements Memory {
                 + " was interrupted; do it again before the replica starts");
       }
       compare(directory, properties, settings.cluster(), replica);
+      if (properties.containsKey(FENCED_BY)) {
+        throw new ReplicaIdentity(file, properties, members)
+            .fenced(properties.getProperty(FENCED_BY));
+      }
       if (settings.join().isEmpty()) {
         compareMembers(directory, properties, replica, members, stored);
-      } else if (replica.equals(properties.getProperty(MEMBERS))) {
+      } else if (settings.bootstrap() == Bootstrap.NAMED
+          && replica.equals(properties.getProperty(MEMBERS))) {
         throw new InvalidArgumentException(
             directory
                 + " holds the data of a group of one, which does not join another group; leave join"
@@ -113,8 +131,14 @@ public final class ReplicaIdentity implements Memory {
       properties.setProperty(CLUSTER, settings.cluster());
       properties.setProperty(REPLICA, replica);
       properties.setProperty(REMEMBERS, "false"); // there is nothing yet
+      if (settings.bootstrap() == Bootstrap.CALLED) {
+        properties.setProperty(CALLED_BY, String.join(" ", settings.join()));
+      }
     }
-    properties.setProperty(MEMBERS, text(members));
+    // A replica that has joined and is left alone has not become a founder.
+    if (settings.join().isEmpty() || members.size() > 1 || !properties.containsKey(MEMBERS)) {
+      properties.setProperty(MEMBERS, text(members));
+    }
     ReplicaIdentity identity =
         new ReplicaIdentity(file, properties, Set.copyOf(stored.isEmpty() ? members : stored));
     identity.countStart();
@@ -189,6 +213,78 @@ public final class ReplicaIdentity implements Memory {
     return new ReplicaIdentity(file, properties, Set.of());
   }
 
+  /** The same before a start; empty if the directory holds no replica's data yet. */
+  static Optional<ReplicaIdentity> find(Path directory) {
+    try {
+      return Files.exists(directory.resolve(FILE))
+          ? Optional.of(read(directory))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw DataDirectory.unusable(directory, e);
+    }
+  }
+
+  /** Whether the directory was made or last started as that of a group of one. */
+  boolean isAlone() {
+    return replica().equals(properties.getProperty(MEMBERS));
+  }
+
+  /** Addresses of the group that has called this replica at its first start; mostly none. */
+  List<String> calledBy() {
+    String addresses = properties.getProperty(CALLED_BY);
+    return addresses == null ? List.of() : List.of(addresses.split(" ", -1));
+  }
+
+  /** The id of the history in this directory; null until the replica has applied it. */
+  public @Nullable UUID history() {
+    return history;
+  }
+
+  /**
+   * Notes the history of the store, durably: a store that does not fsync may forget it in a crash,
+   * while the log stays.
+   *
+   * @throws StoreCorruptException if the directory has another one
+   */
+  public void noteHistory(CheckpointableStore store) {
+    UUID id = Lineage.of(store).current().map(Lineage.History::id).orElse(null);
+    if (id == null || id.equals(history)) {
+      return;
+    }
+    if (history != null) {
+      throw new StoreCorruptException(
+          file
+              + " is of history "
+              + history
+              + ", and the store beside it of history "
+              + id
+              + ": the directory holds files of two groups. Move it away and start the replica again: it gets a copy from the other replicas",
+          null);
+    }
+    properties.setProperty(HISTORY, id.toString());
+    store();
+    history = id;
+  }
+
+  /** Refuses all later starts, until a recovery. */
+  public void fence(String caller) {
+    properties.setProperty(FENCED_BY, caller);
+    store();
+  }
+
+  /** Tells the owner why this replica does not run. */
+  public StoreFailedException fenced(String caller) {
+    return new StoreFailedException(
+        "replica "
+            + replica()
+            + " has served as a group of one, and replica "
+            + caller
+            + " counts it as a member of another group. The writes that it has acknowledged alone are kept in "
+            + file.getParent()
+            + ", and kv export --dir reads them. To join the other group, move the directory away and start the replica again. To keep it as a group of its own, run kv recover",
+        null);
+  }
+
   /** The name of the replica. */
   public String replica() {
     return properties.getProperty(REPLICA);
@@ -209,7 +305,7 @@ public final class ReplicaIdentity implements Memory {
     properties.setProperty(RECOVERS, recovers());
     properties.setProperty(CLUSTER, cluster);
     properties.setProperty(MEMBERS, replica());
-    properties.remove(BEGAN_WITH);
+    List.of(BEGAN_WITH, HISTORY, CALLED_BY, FENCED_BY).forEach(properties::remove);
     store();
   }
 
@@ -253,14 +349,14 @@ public final class ReplicaIdentity implements Memory {
   }
 
   @Override
-  public void begin(Set<Start> others) {
+  public synchronized void begin(Set<Start> others) {
     properties.setProperty(
         BEGAN_WITH, others.stream().map(Start::toString).collect(Collectors.joining(" ")));
     remember(0);
   }
 
   @Override
-  public void forget() {
+  public synchronized void forget() {
     properties.setProperty(REMEMBERS, "false");
     properties.remove(START);
     countStart();
@@ -268,7 +364,7 @@ public final class ReplicaIdentity implements Memory {
   }
 
   @Override
-  public void remember(long votesAbove) {
+  public synchronized void remember(long votesAbove) {
     properties.setProperty(REMEMBERS, "true");
     properties.setProperty(VOTES_ABOVE, String.valueOf(votesAbove));
     store();
@@ -290,7 +386,7 @@ public final class ReplicaIdentity implements Memory {
     }
   }
 
-  private void write() throws IOException {
+  private synchronized void write() throws IOException {
     StringWriter text = new StringWriter();
     properties.store(text, null);
     DurableFiles.replace(file, text.toString().getBytes(StandardCharsets.UTF_8));

@@ -49,7 +49,7 @@ public final class RestoredDirectory {
    *     nothing was changed
    */
   public static Commit fill(NodeSettings settings, Path source, long upTo) {
-    if (settings.members().size() > 1 || !settings.join().isEmpty()) {
+    if (!settings.mayFound()) {
       throw new InvalidArgumentException(
           "a backup is restored into a group of one: name this replica alone, start it, and let the"
               + " others join it");

@@ -1,38 +1,78 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.member;
 
+import io.kvorum.raft.tls.Complaints;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** How far a replica may take part in each of its groups. Any thread. */
 public final class Admissions {
 
   private static final Admission NONE = new Admission();
 
-  private final Map<ByteString, Admission> admissions = new ConcurrentHashMap<>();
+  private final Map<ByteString, Group> groups = new ConcurrentHashMap<>();
+  private final Complaints complaints = new Complaints(LoggerFactory.getLogger(Admissions.class));
 
-  /** Begins with a replica that hears nobody of this group. */
-  public Admission begin(RaftGroupId group) {
+  private record Group(Admission admission, Supplier<@Nullable UUID> history) {}
+
+  /**
+   * Begins with a replica that hears nobody of this group.
+   *
+   * @param history tells the id of the replica's history, once there is one
+   */
+  public Admission begin(RaftGroupId group, Supplier<@Nullable UUID> history) {
     Admission admission = new Admission();
-    admissions.put(group.toByteString(), admission);
+    groups.put(group.toByteString(), new Group(admission, history));
     return admission;
   }
 
   /** Hears nobody of this group any more. */
   public void end(RaftGroupId group) {
-    admissions.remove(group.toByteString());
+    groups.remove(group.toByteString());
   }
 
   /** Whether all have their rights: the logs may tell the past as long as one has not. */
   boolean areComplete() {
-    return admissions.values().stream().allMatch(Admission::isComplete);
+    return groups.values().stream().map(Group::admission).allMatch(Admission::isComplete);
   }
 
-  /** For the group of a message; one that allows nothing if that group is not here. */
+  /**
+   * For the group of a message; one that allows nothing if that group is not here, or the sender
+   * has another history.
+   */
   Admission of(RaftRpcRequestProto request) {
-    return admissions.getOrDefault(request.getRaftGroupId().getId(), NONE);
+    Group group = groups.get(request.getRaftGroupId().getId());
+    if (group == null) {
+      return NONE;
+    }
+    UUID own = group.history().get();
+    UUID senders = SenderFields.history(request);
+    if (own == null || senders == null || own.equals(senders)) {
+      return group.admission();
+    }
+    complaints.say(
+        "messages of replica "
+            + request.getRequestorId().toStringUtf8()
+            + " are refused: it has history "
+            + senders
+            + ", this replica has "
+            + own);
+    return NONE;
+  }
+
+  /** The header of a request that this replica sends, with the id of its history. */
+  RaftRpcRequestProto.Builder stamp(RaftRpcRequestProto header) {
+    Group group = groups.get(header.getRaftGroupId().getId());
+    UUID own = group == null ? null : group.history().get();
+    return own == null
+        ? header.toBuilder()
+        : header.toBuilder().setUnknownFields(SenderFields.ofHistory(own));
   }
 }

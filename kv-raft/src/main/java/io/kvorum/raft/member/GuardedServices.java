@@ -19,6 +19,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
@@ -29,6 +30,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What Ratis's server sends to other replicas, without the requests for votes that {@link
@@ -73,6 +75,15 @@ public final class GuardedServices implements GrpcServices {
     return services;
   }
 
+  /** The header of a request that this replica sends, with the id of its history. */
+  public RaftRpcRequestProto.Builder stamp(RaftRpcRequestProto header) {
+    return admissions.stamp(header);
+  }
+
+  private synchronized @Nullable String addressOf(RaftPeerId replica) {
+    return reached.get(replica);
+  }
+
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
     Admission admission = admissions.of(request.getServerRequest());
@@ -87,7 +98,14 @@ public final class GuardedServices implements GrpcServices {
     if (!admission.hasAsked(peer)) {
       throw new IOException("replica " + peer + " has not said yet that it knows this one");
     }
-    return services.requestVote(request).toBuilder().clearLastEntry().build();
+    RaftRpcRequestProto.Builder header = stamp(request.getServerRequest());
+    String own = addressOf(RaftPeerId.valueOf(header.getRequestorId()));
+    if (own != null) {
+      header.mergeUnknownFields(SenderFields.ofAddress(own));
+    }
+    return services.requestVote(request.toBuilder().setServerRequest(header).build()).toBuilder()
+        .clearLastEntry()
+        .build();
   }
 
   @Override
@@ -103,7 +121,8 @@ public final class GuardedServices implements GrpcServices {
   @Override
   public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request)
       throws IOException {
-    return services.startLeaderElection(request);
+    return services.startLeaderElection(
+        request.toBuilder().setServerRequest(stamp(request.getServerRequest())).build());
   }
 
   @Override

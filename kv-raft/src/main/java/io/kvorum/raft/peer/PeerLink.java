@@ -108,12 +108,11 @@ final class PeerLink {
               channel.newCall(PeerProtocol.WORK, CallOptions.DEFAULT), end -> failed(this, end));
     }
 
-    CompletableFuture<ByteString> ask(@Nullable UUID group, PeerRequest request) {
+    CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {
       if (owed.getAndIncrement() == 0) {
         heardNanos = System.nanoTime();
       }
-      return streamFor(request)
-          .ask(group == null ? PeerGrammar.encode(request) : PeerGrammar.encode(group, request));
+      return streamFor(request).ask(encoded);
     }
 
     private PeerStream streamFor(PeerRequest request) {
@@ -157,22 +156,27 @@ final class PeerLink {
     }
   }
 
-  /** Asks the peer as a member of a group; null for its first one. */
-  CompletableFuture<PeerAnswer> ask(@Nullable UUID group, PeerRequest request) {
+  /**
+   * Asks the peer as a node of a history, if known, and a member of a group; null for the first.
+   */
+  CompletableFuture<PeerAnswer> ask(
+      @Nullable UUID history, @Nullable UUID group, PeerRequest request) {
     Connection connection;
     try {
       connection = connection();
     } catch (NeverSentException e) {
       return CompletableFuture.failedFuture(e);
     }
+    ByteString encoded =
+        group == null ? PeerGrammar.encode(request) : PeerGrammar.encode(group, request);
     // A copy: a caller that gives up completes it, and the answer is still to be counted.
-    return ask(connection, group, request, timeoutMillis).copy();
+    return ask(connection, request, HistoryPrefix.add(history, encoded), timeoutMillis).copy();
   }
 
   private CompletableFuture<PeerAnswer> ask(
-      Connection connection, @Nullable UUID group, PeerRequest request, long millis) {
+      Connection connection, PeerRequest request, ByteString encoded, long millis) {
     return connection
-        .ask(group, request)
+        .ask(request, encoded)
         .orTimeout(millis, TimeUnit.MILLISECONDS)
         .handle((answer, error) -> answer(connection, answer, error));
   }
@@ -188,7 +192,7 @@ final class PeerLink {
     }
     if (connection != null && connection.isSilent() && !connection.probed.getAndSet(true)) {
       CompletableFuture<PeerAnswer> unused =
-          ask(connection, null, probe, silenceMillis)
+          ask(connection, probe, PeerGrammar.encode(probe), silenceMillis)
               .whenComplete((answer, error) -> connection.probed.set(false));
     }
   }
@@ -234,6 +238,12 @@ final class PeerLink {
               : cause); // a NeverSentException too, of a stream that had ended
     }
     synchronized (lock) {
+      if (answer.equals(HistoryPrefix.OTHER_HISTORY)) {
+        trouble = HistoryPrefix.TROUBLE;
+        retryAtNanos = System.nanoTime();
+        throw new CompletionException(
+            new NeverSentException(peer + " could not be reached: " + trouble, null));
+      }
       trouble = null;
     }
     try {

@@ -36,6 +36,7 @@ public final class PeerLinks implements AutoCloseable {
   private final @Nullable UUID group; // null: the first one of the node
   private final boolean borrowed; // the connections
   private volatile boolean closed;
+  private volatile Supplier<@Nullable UUID> history = () -> null;
   private final String self;
   private final Supplier<? extends Map<String, String>> members;
   private final Dialling dialling;
@@ -142,8 +143,24 @@ public final class PeerLinks implements AutoCloseable {
 
   /** The same connections for another group of this node. Closing the result leaves them open. */
   public PeerLinks inGroup(UUID other, Supplier<? extends Map<String, String>> itsMembers) {
-    return new PeerLinks(
-        self, other, true, shared, itsMembers, dialling, longestMessage, timeout, silenceMillis);
+    PeerLinks ofGroup =
+        new PeerLinks(
+            self,
+            other,
+            true,
+            shared,
+            itsMembers,
+            dialling,
+            longestMessage,
+            timeout,
+            silenceMillis);
+    ofGroup.speakFor(history);
+    return ofGroup;
+  }
+
+  /** Has each request carry the history of this node's first group, once there is one. */
+  public void speakFor(Supplier<@Nullable UUID> ofNode) {
+    history = ofNode;
   }
 
   /** One that is secured as these are, to a replica of this group that is no member yet. */
@@ -204,7 +221,7 @@ public final class PeerLinks implements AutoCloseable {
       return CompletableFuture.failedFuture(
           new NeverSentException(peer + " is no other replica of this group", null));
     }
-    return link.ask(group, request);
+    return link.ask(history.get(), group, request);
   }
 
   /** The peers that could not be reached when they were last asked, each with the reason. */

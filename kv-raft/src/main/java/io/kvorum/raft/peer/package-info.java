@@ -43,6 +43,7 @@
  *   kind 15  heartbeats  { length(4) request of Ratis to append nothing }
  *   kind 16  read index  timeoutMillis(8) asker's term(8) asker's id(UTF-8, to the end)
  *   kind 17  read index by lease, with the same body
+ *   kind 18  in history  id(16) of the history of the asker's first group, request
  *   kind 20  store part  SHA-256(32) length(4) bytes of a part of a large value
  *   kind 21  part?       SHA-256(32) length(4)
  *   kind 22  all parts?  index(8) of the log entry that was applied, upload(8) or 0 for all
@@ -60,6 +61,7 @@
  *   kind 72  digest      checksum(8)
  *   kind 73  paused      number(8) lastCommitTs(8) { high(8) low(8) }
  *   kind 74  heartbeats  { length(4) reply of Ratis, or nothing }
+ *   kind 75  other history (empty): nothing was done
  *   kind 80  part        bytes, or none: it is not here
  *   kind 81  stored      busy(1)
  *   kind 82  condition   { length(4) name '=' text(UTF-8) }, see PeerAnswer.Condition

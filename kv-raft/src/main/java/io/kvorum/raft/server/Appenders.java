@@ -18,6 +18,7 @@ import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -28,6 +29,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.thirdparty.com.google.common.collect.Iterables;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
@@ -153,9 +155,10 @@ public final class Appenders implements RpcType {
       if (!getFollower().hasAttemptedToInstallSnapshot() || catchUp.checkpoint() != null) {
         return null;
       }
-      return getLeaderState()
-          .newAppendEntriesRequestProto(
-              getFollower(), List.of(), getPrevious(matchIndex() + 1), getCallId());
+      return stamped(
+          getLeaderState()
+              .newAppendEntriesRequestProto(
+                  getFollower(), List.of(), getPrevious(matchIndex() + 1), getCallId()));
     }
 
     /* Whatever it has to say but yes, it says again when it is asked by its own stream. */
@@ -173,7 +176,11 @@ public final class Appenders implements RpcType {
     /* Called by the super constructor, too. */
     @Override
     public GrpcServicesImpl getServerRpc() {
-      return ((GuardedServices) getServer().getRaftServer().getServerRpc()).unguarded();
+      return services().unguarded();
+    }
+
+    private GuardedServices services() {
+      return (GuardedServices) getServer().getRaftServer().getServerRpc();
     }
 
     @Override
@@ -238,7 +245,25 @@ public final class Appenders implements RpcType {
         long callId, boolean heartbeat) throws RaftLogIOException {
       return checkpointWaits && getHeartbeatWaitTimeMs() > 0
           ? null
-          : super.newAppendEntriesRequest(callId, heartbeat || checkpointWaits);
+          : stamped(super.newAppendEntriesRequest(callId, heartbeat || checkpointWaits));
+    }
+
+    private @Nullable AppendEntriesRequestProto stamped(
+        @Nullable AppendEntriesRequestProto append) {
+      return append == null
+          ? null
+          : append.toBuilder()
+              .setServerRequest(services().stamp(append.getServerRequest()))
+              .build();
+    }
+
+    @Override
+    public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
+        String id, SnapshotInfo checkpoint) {
+      return Iterables.transform(
+          super.newInstallSnapshotRequests(id, checkpoint),
+          part ->
+              part.toBuilder().setServerRequest(services().stamp(part.getServerRequest())).build());
     }
 
     @Override

@@ -26,6 +26,7 @@ class ReplicaEventsTest {
           new AppliedWaiters(LogPosition.NONE, 0),
           new Serving("n1", activity),
           () -> {},
+          () -> {},
           new Observation(),
           true);
 

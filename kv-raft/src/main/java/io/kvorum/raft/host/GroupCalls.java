@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.host;
+
+import io.kvorum.raft.member.SenderFields;
+import io.kvorum.raft.tls.Right;
+import io.kvorum.raft.tls.Speaker;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices at a port that a group counts this replica as a member: its leader sends entries or
+ * heartbeats, or a candidate asks for a vote.
+ */
+public final class GroupCalls implements ServerInterceptor {
+
+  /**
+   * One such request.
+   *
+   * @param history that of the caller; null if it knows none
+   * @param leaderTerm empty if the caller is a candidate
+   * @param addresses of the other members, as far as the request tells them
+   */
+  public record Call(
+      String caller, @Nullable UUID history, OptionalLong leaderTerm, List<String> addresses) {}
+
+  private record Listener(BooleanSupplier isListening, Predicate<Call> takes) {}
+
+  private final NodeSettings settings;
+  private volatile Listener listener = new Listener(() -> false, call -> false);
+
+  GroupCalls(NodeSettings settings) {
+    this.settings = settings;
+  }
+
+  /**
+   * Sets the one listener.
+   *
+   * @param isListening asked for each message
+   * @param takes returns true for a request that must not reach Ratis
+   */
+  public void listen(BooleanSupplier isListening, Predicate<Call> takes) {
+    listener = new Listener(isListening, takes);
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    ServerCall.Listener<Q> behind = next.startCall(call, headers);
+    if (!isBelieved(Speaker.of(call.getAttributes()))) {
+      return behind;
+    }
+    return new SimpleForwardingServerCallListener<>(behind) {
+      @Override
+      public void onMessage(Q message) {
+        Listener now = listener;
+        if (!now.isListening().getAsBoolean() || callIn(message).filter(now.takes()).isEmpty()) {
+          super.onMessage(message);
+        }
+      }
+    };
+  }
+
+  /** Whether the caller's certificate could be a member's. */
+  static boolean isBelieved(Speaker speaker) {
+    return !speaker.isProven() || speaker.may(Right.JOIN);
+  }
+
+  private Optional<Call> callIn(Object message) {
+    if (message instanceof AppendEntriesRequestProto append) {
+      return call(
+          append.getServerRequest(),
+          OptionalLong.of(append.getLeaderTerm()),
+          append.getCommitInfosList().stream()
+              .map(CommitInfoProto::getServer)
+              .filter(member -> !isSelf(member.getId()))
+              .map(member -> member.getAddress()));
+    } else if (message instanceof RequestVoteRequestProto vote) {
+      return call(
+          vote.getServerRequest(),
+          OptionalLong.empty(),
+          SenderFields.address(vote.getServerRequest()));
+    }
+    return Optional.empty();
+  }
+
+  private Optional<Call> call(
+      RaftRpcRequestProto header, OptionalLong leaderTerm, Stream<String> addresses) {
+    ByteString group = settings.raftGroup().getGroupId().toByteString();
+    if (!isSelf(header.getReplyId()) || !header.getRaftGroupId().getId().equals(group)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Call(
+            header.getRequestorId().toStringUtf8(),
+            SenderFields.history(header),
+            leaderTerm,
+            addresses.toList()));
+  }
+
+  private boolean isSelf(ByteString id) {
+    return id.toStringUtf8().equals(settings.self().id());
+  }
+}
