@@ -60,17 +60,19 @@ final class StoreChild {
         .withFlushSchedule(new FlushSchedule(64L << 10, 64, Duration.ofDays(1)));
   }
 
+  static RocksMvccStore open(Path directory, SyncMode mode, Wrong wrong) {
+    return wrong == Wrong.RELAXED_DIRECT || wrong == Wrong.POSITION_APART
+        ? RelaxedStores.open(directory, options(mode))
+        : RocksMvccStore.open(directory, options(mode));
+  }
+
   public static void main(String[] args) throws Exception {
     Path root = Path.of(args[0]);
     SyncMode mode = SyncMode.valueOf(args[1]);
     Wrong wrong = Wrong.valueOf(args[2]);
     Path directory = root.resolve(STORE);
-    boolean relaxed = wrong == Wrong.RELAXED_DIRECT || wrong == Wrong.POSITION_APART;
     try (Acknowledgements acks = Acknowledgements.open();
-        RocksMvccStore store =
-            relaxed
-                ? RelaxedStores.open(directory, options(mode))
-                : RocksMvccStore.open(directory, options(mode))) {
+        RocksMvccStore store = open(directory, mode, wrong)) {
       acks.record(OTHER); // open: from here on a crash must find a store
       StoreChild child = new StoreChild(store, root, wrong, acks);
       for (Script.Step step :
