@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,25 +22,21 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Replicas of version 0.1 and of this release in one group. The property names the folder with the
- * jars of version 0.1; without it there is nothing to compare with.
+ * Replicas of a released version and of this one in one group. The property {@code kvorum.released}
+ * names a folder that has the jars of each release in a folder of its own.
  */
-@EnabledIfSystemProperty(
-    named = RollingUpgradeTest.RELEASED,
-    matches = ".+",
-    disabledReason = "-Dkvorum.released names no folder with the jars of version 0.1")
 @Timeout(600)
 @Tag("slow")
 final class RollingUpgradeTest {
 
-  static final String RELEASED = "kvorum.released";
+  private static final String RELEASED = System.getProperty("kvorum.released", "");
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<String> IDS = List.of("n1", "n2", "n3");
@@ -47,6 +45,7 @@ final class RollingUpgradeTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
 
+  private String release = "";
   private String group = "";
   private final Map<String, ReplicaProcess> replicas = new TreeMap<>();
   private final List<byte[]> written = new ArrayList<>();
@@ -69,7 +68,7 @@ final class RollingUpgradeTest {
     List<String> own = List.of(id, group, folder.resolve(id).toString());
     List<String> arguments = new ArrayList<>();
     if (older) {
-      arguments.add(System.getProperty(RELEASED));
+      arguments.add(Path.of(RELEASED, release).toAbsolutePath().toString());
       arguments.add(UpgradedReplica.class.getName());
     }
     arguments.addAll(own);
@@ -131,8 +130,16 @@ final class RollingUpgradeTest {
     written.forEach(key -> assertThat(kv.get(key, ReadOptions.linearizable())).isNotNull());
   }
 
-  @Test
-  void aGroupIsUpgradedReplicaByReplicaWhileItIsWrittenTo() {
+  private int level(String id) {
+    return Integer.parseInt(replica(id).ask("LEVEL", PATIENCE));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.1.0, 1, format", "0.2.0, 2, too old for its group"})
+  void aGroupIsUpgradedReplicaByReplicaWhileItIsWrittenTo(String from, int level, String refusal) {
+    assumeFalse(RELEASED.isEmpty(), "-Dkvorum.released names no folder with released jars");
+    assertThat(Path.of(RELEASED, from)).isDirectoryContaining("glob:**kv-raft*.jar");
+    release = from;
     IDS.forEach(id -> begin(id, true));
     replicas.values().forEach(ReplicaProcess::awaitReady);
     write("n1", LARGE);
@@ -144,20 +151,20 @@ final class RollingUpgradeTest {
     returnByCheckpoint("n3", true, "n1");
     returnByCheckpoint("n1", false, "n2");
     checkAll();
-    assertThat(replica("n1").ask("LEVEL", PATIENCE)).isEqualTo("1");
+    await().atMost(PATIENCE).untilAsserted(() -> assertThat(level("n1")).isEqualTo(level));
 
     for (String id : List.of("n2", "n3")) {
       replica(id).close();
       start(id, false);
       write("n1", LARGE);
     }
-    await().atMost(PATIENCE).until(() -> replica("n3").ask("LEVEL", PATIENCE).equals("2"));
+    await().atMost(PATIENCE).until(() -> level("n3") == FeatureLevel.NEWEST);
     lead("n3");
     checkAll();
     replica("n3").close();
     assertThatThrownBy(() -> start("n3", true))
         .as("there is no way back")
         .isInstanceOf(ReplicaProcessException.class)
-        .hasMessageContaining("format");
+        .hasMessageContaining(refusal);
   }
 }

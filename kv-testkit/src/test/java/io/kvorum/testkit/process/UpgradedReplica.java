@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * A replica with short checkpoints: {@code id group dir}. It runs on the released version too,
- * which does not know LEVEL.
+ * A replica with short checkpoints: {@code id group dir}. It runs on the released versions too; 0.1
+ * does not know LEVEL.
  */
 public final class UpgradedReplica {
 
