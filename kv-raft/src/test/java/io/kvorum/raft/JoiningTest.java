@@ -29,7 +29,7 @@ class JoiningTest {
       try (KvNode joined =
           KvNode.builder()
               .dataDir(folder.resolve("joined"))
-              .peer("joined", "127.0.0.1:" + freePort())
+              .peer("joined", "127.0.0.1:" + ReservedPort.next())
               .requestTimeout(Duration.ofSeconds(4))
               .join("127.0.0.1:" + silent.getLocalPort() + "," + address)
               .start()) {
@@ -42,23 +42,17 @@ class JoiningTest {
   void whenNobodyAnswersItSaysWhyOfEach() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       String deaf = "127.0.0.1:" + silent.getLocalPort();
-      String closed = "127.0.0.1:" + freePort();
+      String closed = "127.0.0.1:" + ReservedPort.next();
       KvNode.Builder joins =
           KvNode.builder()
               .dataDir(folder)
-              .peer("joined", "127.0.0.1:" + freePort())
+              .peer("joined", "127.0.0.1:" + ReservedPort.next())
               .requestTimeout(Duration.ofSeconds(2))
               .join(deaf + "," + closed);
       assertThatThrownBy(joins::start)
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining(deaf + "=no answer")
           .hasMessageContaining(closed + "=");
-    }
-  }
-
-  private static int freePort() throws Exception {
-    try (ServerSocket free = new ServerSocket(0)) {
-      return free.getLocalPort();
     }
   }
 }

@@ -11,8 +11,6 @@ import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.raft.FaultyRoute.Fault;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,14 +46,9 @@ class LeaderChangeTest {
 
   @BeforeEach
   void start() throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
+
     for (int i = 1; i <= 3; i++) {
-      ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      sockets.add(socket);
-      group += (i == 1 ? "" : ",") + "n" + i + "=127.0.0.1:" + socket.getLocalPort();
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
+      group += (i == 1 ? "" : ",") + "n" + i + "=127.0.0.1:" + ReservedPort.next();
     }
     for (String id : List.of("n1", "n2", "n3")) {
       start(id);
@@ -72,7 +65,7 @@ class LeaderChangeTest {
             .peer(id)
             .group(group)
             .requestTimeout(PATIENCE)
-            .electionTimeout(Duration.ofMillis(300), Duration.ofMillis(600))
+            .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4)) // only a test deposes
             .start();
     nodes.put(id, node);
     routes.put(id, route);
@@ -165,7 +158,7 @@ class LeaderChangeTest {
     RequestId id =
         catchThrowableOfType(
                 OutcomeUnknownException.class,
-                () -> follower.kv().withTimeout(Duration.ofMillis(400)).put(KEY, VALUE))
+                () -> follower.kv().withTimeout(Duration.ofSeconds(3)).put(KEY, VALUE))
             .requestId()
             .orElseThrow();
     nodes.remove(follower.id());

@@ -147,7 +147,9 @@ class ObservedNodeTest {
     try (Recording recording = new Recording()) {
       recording.enable("io.kvorum.Write").withThreshold(Duration.ZERO);
       recording.start();
+      long begin = System.nanoTime();
       node.kv().put(KEY, VALUE);
+      Duration call = Duration.ofNanos(System.nanoTime() - begin);
       recording.stop();
       Path file = dir.resolve("events.jfr");
       recording.dump(file);
@@ -166,7 +168,8 @@ class ObservedNodeTest {
               .plus(event.getDuration("majority"))
               .plus(event.getDuration("apply"));
       assertThat(event.getDuration("log")).isPositive();
-      assertThat(stages).isLessThanOrEqualTo(event.getDuration());
+      // Not the event's duration: JFR may count processor ticks, at an estimated rate.
+      assertThat(stages).isLessThanOrEqualTo(call);
     }
   }
 

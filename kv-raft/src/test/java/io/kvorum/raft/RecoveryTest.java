@@ -10,7 +10,6 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.raft.host.ReplicaIdentity;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,13 +33,8 @@ class RecoveryTest {
 
   @BeforeEach
   void choosePorts() throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      sockets.add(new ServerSocket(0));
-    }
-    for (ServerSocket socket : sockets) {
-      addresses.add("127.0.0.1:" + socket.getLocalPort());
-      socket.close();
+      addresses.add("127.0.0.1:" + ReservedPort.next());
     }
   }
 

@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.Commit;
 import io.kvorum.api.Mutation;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,9 +42,7 @@ class WrongClockTest {
     AtomicLong off = new AtomicLong(HOUR);
     List<Integer> ports = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        ports.add(socket.getLocalPort());
-      }
+      ports.add(ReservedPort.next());
     }
     String group =
         String.format(

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
@@ -115,16 +116,25 @@ final class CheckpointTest {
   @EnumSource
   void oneThatIsDueDuringAnInstallationIsTakenLater(StoreKind kind) throws IOException {
     try (CheckpointableStore store = kind.open(dir.resolve("store"));
-        Replica replica = new Replica(store, dir, new CheckpointSchedule(8, 1 << 20)).start()) {
+        Replica replica = new Replica(store, dir, new CheckpointSchedule(80, 1 << 20)).start()) {
       apply(replica, 0, 2);
       assertThat(replica.machine.takeSnapshot()).isEqualTo(1);
       replica.machine.pause();
-      apply(replica, 2, 12);
+      apply(replica, 2, 90);
       assertThat(replica.machine.getLatestSnapshot().getIndex()).isEqualTo(1);
       assertThat(replica.failures).isEmpty();
       replica.machine.reinitialize(); // nothing newer came
-      apply(replica, 12, 14);
-      awaitNewest(replica, 11, 13);
+      // The next attempt counts entries from the refusal, which another thread notes at any time.
+      AtomicInteger next = new AtomicInteger(90);
+      await()
+          .until(
+              () -> {
+                apply(replica, next.get(), next.incrementAndGet());
+                return replica.machine.getLatestSnapshot().getIndex() > 1;
+              });
+      assertThat(replica.machine.getLatestSnapshot().getIndex())
+          .as("before the next one is due")
+          .isBetween(89L, 160L);
     }
   }
 

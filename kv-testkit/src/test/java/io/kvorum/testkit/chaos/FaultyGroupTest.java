@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A short run of what {@code kv chaos} does. */
 @Timeout(1800)
+@Tag("slow")
 class FaultyGroupTest {
 
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);

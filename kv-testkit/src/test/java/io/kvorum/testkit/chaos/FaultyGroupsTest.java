@@ -65,7 +65,7 @@ class FaultyGroupsTest {
   void historiesUnderPartitionsAreThoseOfOneStore() throws Exception {
     Optional<String> reason = NamespaceHosts.unavailable();
     reason.ifPresent(why -> System.out.println("partitions are not tested: " + why));
-    assumeTrue(reason.isEmpty());
+    assumeTrue(reason.isEmpty(), reason.orElse(""));
     long seed = seed();
     Random random = new Random(seed);
     NamespaceHosts hosts = NamespaceHosts.create(3);
@@ -86,11 +86,19 @@ class FaultyGroupsTest {
   /** The control: writes that are checked against old routes. */
   @Test
   void aGroupThatKeepsMovedKeysIsFound() {
-    Hosts hosts = Hosts.loopback(3);
+    long seed = seed();
+
     assertThatThrownBy(
-            () ->
+            () -> {
+              // A write must meet a move, which not every round brings about.
+              for (int i = 0; i < 10; i++) {
                 judge(
-                    seed(), GroupsThatKeepMovedKeys.class, hosts, (cluster, round) -> round.work()))
+                    seed + i,
+                    GroupsThatKeepMovedKeys.class,
+                    Hosts.loopback(3),
+                    (cluster, round) -> round.work());
+              }
+            })
         .isInstanceOf(AssertionError.class)
         .message()
         .containsAnyOf("the accounts hold", "no order", "has lost", "two pasts");
@@ -98,7 +106,7 @@ class FaultyGroupsTest {
 
   private void judge(long seed, Class<?> program, Hosts hosts, Faults faults)
       throws InterruptedException {
-    Path own = folder.resolve("nodes");
+    Path own = folder.resolve("nodes" + seed);
     try (ProcessCluster cluster =
             ProcessCluster.start(own, hosts, 3, program.getName(), Chaos.SETTINGS);
         GroupsRound round = new GroupsRound(cluster, seed)) {

@@ -40,7 +40,7 @@ class PartitionedGroupTest {
   static void hostsCanBeMade() {
     Optional<String> reason = NamespaceHosts.unavailable();
     reason.ifPresent(why -> System.out.println("partitions are not tested: " + why));
-    assumeTrue(reason.isEmpty());
+    assumeTrue(reason.isEmpty(), reason.orElse(""));
   }
 
   @Test

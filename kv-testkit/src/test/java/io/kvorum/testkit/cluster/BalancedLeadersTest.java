@@ -8,6 +8,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ final class BalancedLeadersTest {
 
   @Test
   void leadersGoToTheNodesThatAreThere() {
-    try (LocalCluster cluster = LocalCluster.start(dir, 3)) {
+    try (LocalCluster cluster = LocalCluster.start(dir, 3, StableLeader::settings)) {
       cluster.awaitLeader().transferLeadership("n1", PATIENCE);
       for (String group : GROUPS) {
         cluster.running().forEach(node -> node.groups().add(group, cluster.group()));

@@ -57,7 +57,7 @@ final class LargeValueTest {
   void aLeaderThatStopsWhileAValueIsWrittenCostsNothing() {
     try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
       String leader = cluster.awaitLeader().id();
-      KvNode writer = cluster.awaitFollower();
+      KvNode writer = cluster.node(leader.equals("n1") ? "n2" : "n1");
 
       Commit commit =
           writer

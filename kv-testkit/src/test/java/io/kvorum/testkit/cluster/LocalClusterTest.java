@@ -103,7 +103,7 @@ class LocalClusterTest {
   @Test
   void movesLeadershipAndGoesOn() {
     KvNode old = cluster.awaitLeader();
-    KvNode follower = cluster.awaitFollower();
+    KvNode follower = cluster.running().stream().filter(n -> n != old).findFirst().orElseThrow();
     old.kv().put(bytes("a"), bytes("1"));
     // Asked of a third replica, which passes it on.
     KvNode third =

@@ -13,11 +13,13 @@ import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.PlantedCommands;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -68,9 +70,7 @@ final class LostTargetTest {
 
   /** Begins to move the keys, and stops the group that is to get them when a step is at hand. */
   private LocalCluster loseAt(Step step, String mover) throws InterruptedException {
-    LocalCluster cluster =
-        LocalCluster.start(dir, 3, node -> PlantedCommands.into(node, () -> this::holdUp));
-    started = cluster;
+    LocalCluster cluster = start(this::holdUp);
     add(cluster, "a", "n1");
     add(cluster, "b", "n3");
     add(cluster, "c", "n2");
@@ -98,6 +98,19 @@ final class LostTargetTest {
       return holdUp(new Request.HandOver(Step.FORGET, List.of(), 0, 0));
     }
     return request;
+  }
+
+  /* The leader of the first group moves the keys, so it must stay the one that a test chose. */
+  private LocalCluster start(UnaryOperator<Request> planted) {
+    started =
+        LocalCluster.start(
+            dir,
+            3,
+            node -> {
+              StableLeader.settings(node);
+              PlantedCommands.into(node, () -> planted);
+            });
+    return started;
   }
 
   private static void add(LocalCluster cluster, String group, String home) {
@@ -155,9 +168,7 @@ final class LostTargetTest {
 
   @Test
   void whatWasTakenIsFoundWithoutTheGroupThatHadIt() throws InterruptedException {
-    LocalCluster cluster =
-        LocalCluster.start(dir, 3, node -> PlantedCommands.into(node, () -> this::holdUpNote));
-    started = cluster;
+    LocalCluster cluster = start(this::holdUpNote);
     add(cluster, "a", "n1");
     add(cluster, "b", "n3");
     cluster.awaitLeader().transferLeadership("n3", PATIENCE);

@@ -61,7 +61,8 @@ class MirrorTest {
             });
         change(cluster, random, 200);
 
-        String leader = cluster.awaitLeader().id();
+        String leader = id.equals("n1") ? "n2" : "n1"; // never the replica of the mirror
+        away.transferLeadership(leader, PATIENCE);
         cluster.stop(leader);
         change(cluster, random, 200);
         long newest = cluster.awaitKv().readTimestamp();

@@ -39,7 +39,7 @@ class PartitionTest {
   static void hostsCanBeMade() {
     Optional<String> reason = NamespaceHosts.unavailable();
     reason.ifPresent(why -> System.out.println("partitions are not tested: " + why));
-    assumeTrue(reason.isEmpty());
+    assumeTrue(reason.isEmpty(), reason.orElse(""));
   }
 
   /** The old leader's own copy, read without asking anybody, is the control: it is stale. */
@@ -48,8 +48,11 @@ class PartitionTest {
   void aLeaderThatIsCutOffDoesNotAnswerWithTheOldValue(boolean bothDirections) {
     NamespaceHosts hosts = NamespaceHosts.create(3);
     try (ProcessCluster cluster = start(hosts)) {
+      cluster.awaitEveryLog();
+      put(cluster, cluster.awaitLeader(), "older");
+      // The first calls of cold JVMs may cost an election, so the leader is chosen after them.
+      readsFrom(cluster, cluster.ids(), "older");
       String old = cluster.awaitLeader();
-      put(cluster, old, "older");
       if (bothDirections) {
         hosts.isolate(old);
       } else {
@@ -102,14 +105,18 @@ class PartitionTest {
   }
 
   private static void readsFrom(ProcessCluster cluster, List<String> ids) {
+    readsFrom(cluster, ids, "newer");
+  }
+
+  private static void readsFrom(ProcessCluster cluster, List<String> ids, String value) {
     for (String id : ids) {
       assertThat(cluster.kv(id, LONG).get(KEY, ReadOptions.linearizable()))
-          .isEqualTo("newer".getBytes(UTF_8));
+          .isEqualTo(value.getBytes(UTF_8));
     }
   }
 
   private ProcessCluster start(NamespaceHosts hosts) {
-    return ProcessCluster.start(folder, hosts, Duration.ofMillis(500), Duration.ofMillis(1000));
+    return ProcessCluster.start(folder, hosts, Duration.ofSeconds(1), Duration.ofSeconds(2));
   }
 
   private static void put(ProcessCluster cluster, String id, String value) {

@@ -55,11 +55,7 @@ class QuietExpiryTest {
       assertThat(taken(cluster.awaitFollower().kv())).isTrue();
       KvNode leader = cluster.awaitLeader();
       cluster.awaitConverged();
-      long last = leader.logBacklog().lastIndex();
-      await()
-          .during(1, SECONDS)
-          .atMost(10, SECONDS)
-          .until(() -> leader.logBacklog().lastIndex() == last);
+      IdleLog.await(leader, Duration.ofSeconds(1));
     }
   }
 

@@ -14,11 +14,12 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,8 +45,8 @@ class ReplicaAwayTest {
   @TempDir Path folder;
 
   /* n1 leads, and n3 is away. */
-  private LocalCluster withoutN3() {
-    LocalCluster cluster = LocalCluster.start(folder, 3);
+  private LocalCluster withoutN3(Consumer<KvNode.Builder> settings) {
+    LocalCluster cluster = LocalCluster.start(folder, 3, settings);
     cluster.awaitLeader().transferLeadership("n1", Duration.ofSeconds(30));
     put(cluster.node("n1").kv());
     cluster.awaitConverged();
@@ -59,7 +60,7 @@ class ReplicaAwayTest {
 
   @Test
   void leadershipDoesNotMoveToItAndWritesGoOn() {
-    try (LocalCluster cluster = withoutN3()) {
+    try (LocalCluster cluster = withoutN3(builder -> {})) {
       KvNode n1 = cluster.node("n1");
       CompletableFuture<Void> transfer =
           CompletableFuture.runAsync(() -> n1.transferLeadership("n3", Duration.ofMinutes(1)));
@@ -75,7 +76,7 @@ class ReplicaAwayTest {
 
   /* Entries that n2 has not got make n1 the only one that can lead. */
   private void blink(Duration away) throws InterruptedException {
-    try (LocalCluster cluster = withoutN3()) {
+    try (LocalCluster cluster = withoutN3(builder -> {})) {
       KvNode n1 = cluster.node("n1");
       cluster.stop("n2");
       assertThatThrownBy(() -> put(n1.kv().withTimeout(Duration.ofMillis(50))));
@@ -103,13 +104,14 @@ class ReplicaAwayTest {
     Logger logger = (Logger) LoggerFactory.getLogger("io.kvorum.raft.group.Presence");
     ours.start();
     logger.addAppender(ours);
-    try (LocalCluster cluster = withoutN3()) {
+    // Each new leader would say it once more.
+    try (LocalCluster cluster = withoutN3(StableLeader::settings)) {
       await().atMost(PATIENCE).until(() -> saidOfN3(ours) == 1);
       cluster.stop("n2");
       String missing =
           "n1: no majority: n2 (connection refused) and n3 (connection refused) cannot be reached";
       await().atMost(PATIENCE).until(() -> said(ours).contains(missing));
-      assertThatThrownBy(() -> cluster.node("n1").kv().withTimeout(Duration.ofMillis(50)).get(KEY))
+      assertThatThrownBy(() -> cluster.node("n1").kv().withTimeout(Duration.ofSeconds(1)).get(KEY))
           .isInstanceOf(UnavailableException.class)
           .hasMessageStartingWith(missing.substring("n1: ".length()));
       Thread.sleep(GAP.toMillis()); // from now on it may say more
@@ -133,6 +135,8 @@ class ReplicaAwayTest {
   }
 
   private static List<String> said(ListAppender<ILoggingEvent> lines) {
-    return new ArrayList<>(lines.list).stream().map(ILoggingEvent::getFormattedMessage).toList();
+    synchronized (lines) { // as its doAppend
+      return lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+    }
   }
 }

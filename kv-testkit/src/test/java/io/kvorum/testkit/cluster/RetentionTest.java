@@ -74,11 +74,7 @@ class RetentionTest {
       cluster.awaitConverged();
 
       // Nothing is left to collect, so nothing is written.
-      long last = leader.logBacklog().lastIndex();
-      await()
-          .during(3, SECONDS)
-          .atMost(10, SECONDS)
-          .until(() -> leader.logBacklog().lastIndex() == last);
+      IdleLog.await(leader, Duration.ofSeconds(3));
       assertThat(cluster.running().stream().map(KvNode::hash).distinct()).hasSize(1);
     }
   }

@@ -18,6 +18,8 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
@@ -32,16 +34,17 @@ import org.junit.jupiter.api.io.TempDir;
  * A replica needs a copy while somebody goes on writing. The copy takes longer than several
  * checkpoints, so what it was begun with would be gone when it has arrived.
  */
-@Timeout(180)
+@Timeout(360)
 @Tag("slow")
 final class ReturnUnderLoadTest {
 
   private static final int VALUE_BYTES = 500_000;
   private static final int VALUES = 60;
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   @TempDir Path folder;
 
-  private final RandomGenerator random = RandomGenerator.of("Xoshiro256PlusPlus");
+  private final RandomGenerator random = new SplittableRandom(1);
   private final AtomicBoolean end = new AtomicBoolean();
   private final AtomicLong written = new AtomicLong();
 
@@ -57,22 +60,30 @@ final class ReturnUnderLoadTest {
       String away = cluster.awaitFollower().id();
       cluster.awaitConverged();
       cluster.stop(away);
+      long before = leader.logBacklog().lastIndex();
       for (int i = 0; i < VALUES; i += 20) {
-        leader.kv().write(values(i, 20));
+        leader.kv().withTimeout(PATIENCE).write(values(i, 20));
       }
-      Thread writer = new Thread(() -> write(leader));
-      writer.start();
+      await("the log does not reach it")
+          .atMost(PATIENCE)
+          .until(
+              () -> {
+                var unused = leader.checkpoint(PATIENCE);
+                return leader.logBacklog().firstIndex() > before + 1;
+              });
+      CompletableFuture<Void> writer =
+          CompletableFuture.runAsync(() -> write(cluster, leader, before));
       Set<String> copies = new HashSet<>();
       try {
         KvNode back = cluster.start(away);
         Path directory = cluster.directory(away);
         await()
-            .atMost(Duration.ofSeconds(60))
+            .atMost(PATIENCE)
             .pollInterval(Duration.ofMillis(20))
             .until(
                 () -> {
                   copies.addAll(copies(directory));
-                  return back.appliedPosition().index() > leader.appliedPosition().index() - 5;
+                  return applied(back) > Math.max(before, applied(leader) - 5);
                 });
         long then = written.get();
         await("the writer goes on").until(() -> written.get() > then);
@@ -92,10 +103,23 @@ final class ReturnUnderLoadTest {
     builder.checkpointBytes(1 << 20).electionTimeout(Duration.ofSeconds(3), Duration.ofSeconds(5));
   }
 
-  private void write(KvNode leader) {
+  private static long applied(KvNode node) {
+    return node.appliedPosition().index();
+  }
+
+  /*
+   * At full speed while the copy travels. After that, each write waits until half of the lag is gone:
+   * replicas that share their processors apply equally fast, so that one would catch up by luck only.
+   */
+  private void write(LocalCluster cluster, KvNode leader, long before) {
     while (!end.get()) {
-      leader.kv().write(values(random.nextInt(VALUES - 2), 2));
+      leader.kv().withTimeout(PATIENCE).write(values(random.nextInt(VALUES - 2), 2));
       written.incrementAndGet();
+      for (KvNode node : cluster.running()) {
+        if (applied(node) > before) {
+          node.awaitApplied((applied(node) + applied(leader)) / 2, PATIENCE);
+        }
+      }
     }
   }
 

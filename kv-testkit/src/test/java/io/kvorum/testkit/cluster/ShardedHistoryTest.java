@@ -3,6 +3,7 @@ package io.kvorum.testkit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
@@ -17,6 +18,7 @@ import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.history.AppendHistory;
 import io.kvorum.testkit.history.ListClient;
+import io.kvorum.testkit.history.Outcome;
 import io.kvorum.testkit.history.StoredLists;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +29,9 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -38,13 +42,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions and reads over several groups, judged as those of one store. */
 @Timeout(600)
-@Tag("slow")
 class ShardedHistoryTest {
 
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final List<String> LISTS = List.of("a1", "a2", "m1", "m2", "t1", "t2");
   private static final KeyRange ALL = KeyRange.all();
+  private static final long ROUND_MILLIS = 2_000;
+  private static final int MOST_ROUNDS = 40;
 
   @TempDir Path dir;
 
@@ -61,7 +66,7 @@ class ShardedHistoryTest {
   /** The only node of a group; of the others each node has a replica. */
   private Map<String, Integer> homes = Map.of();
 
-  private Function<KvNode, List<KeyValue>> reader = node -> node.groups().sharded().scan(ALL, 100);
+  private Function<KvNode, List<KeyValue>> reader = ShardedHistoryTest::scan;
 
   @Test
   void callsOverAllGroupsAreThoseOfOneStore() throws Exception {
@@ -70,6 +75,7 @@ class ShardedHistoryTest {
 
   /** A replica that closes leaves transactions behind, in groups that it has led. */
   @Test
+  @Tag("slow")
   void alsoWhileReplicasGoAndComeBack() throws Exception {
     judge(
         cluster -> {
@@ -86,13 +92,14 @@ class ShardedHistoryTest {
 
   /** Each list goes from group to group, and a transaction may meet it anywhere on the way. */
   @Test
+  @Tag("slow")
   void alsoWhileKeysMove() throws Exception {
-    judge(cluster -> moveFor(cluster, 8_000L * EFFORT));
-    assertThat(moves.get()).isGreaterThan(3);
+    judge(cluster -> moveFor(cluster, 8_000L * EFFORT), 4);
   }
 
   /** Who moves keys leads the first group; the next leader goes on with it. */
   @Test
+  @Tag("slow")
   void alsoWhileKeysMoveAndReplicasGo() throws Exception {
     judge(
         cluster -> {
@@ -112,11 +119,11 @@ class ShardedHistoryTest {
 
   /** Two of the groups live on one node each, and the others read and write them there. */
   @Test
+  @Tag("slow")
   void alsoWhereGroupsLiveOnOtherNodes() throws Exception {
     homes = Map.of("m", 1, "t", 2);
     clocksApart = 400;
-    judge(cluster -> moveFor(cluster, 8_000L * EFFORT));
-    assertThat(moves.get()).isGreaterThan(3);
+    judge(cluster -> moveFor(cluster, 8_000L * EFFORT), 4);
   }
 
   private void moveFor(LocalCluster cluster, long millis) {
@@ -128,7 +135,8 @@ class ShardedHistoryTest {
       KeyRange keys =
           random.nextBoolean() ? KeyRange.from(from) : KeyRange.of(from, Arrays.copyOf(from, 3));
       try {
-        KvNode node = cluster.running().get(random.nextInt(cluster.running().size()));
+        List<KvNode> running = cluster.running();
+        KvNode node = running.get(random.nextInt(running.size()));
         node.groups().move(keys, group, Duration.ofSeconds(3));
         moves.incrementAndGet();
         node.groups().split(from);
@@ -140,21 +148,26 @@ class ShardedHistoryTest {
 
   /** The control: a read that asks one group after the other is found out. */
   @Test
+  @Tag("slow")
   void aReadWithoutACommonMomentIsFound() throws Exception {
     reader =
         node -> {
           List<KeyValue> found = new ArrayList<>();
           for (KvGroup group : node.groups().all().values()) {
             found.addAll(group.kv().scan(ALL, 100));
+            // The fault shows only when a commit over several groups falls between two scans.
+            var unused =
+                client("between", new Random(0)).append(lists(node, reader), Set.of("a1", "t1"));
           }
           return found;
         };
-    run(cluster -> Thread.sleep(6_000L * EFFORT));
+    assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
     assertThat(history.flaw()).get().asString().contains("no order");
   }
 
   /** A group that forgets its part of a decided transaction. */
   @Test
+  @Tag("slow")
   void aLostPartIsFound() throws Exception {
     planted =
         () -> {
@@ -168,26 +181,29 @@ class ShardedHistoryTest {
                 : request;
           };
         };
-    assertFlawed(cluster -> Thread.sleep(6_000L * EFFORT));
+    assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
   }
 
   /** Logs that are not brought to the timestamp of a read over all groups. */
   @Test
+  @Tag("slow")
   void aCommitBelowACommonMomentIsFound() throws Exception {
     homes = Map.of("m", 1, "t", 2);
     clocksApart = 400;
     planted = () -> request -> request instanceof Request.Clock ? new Request.Clock(0) : request;
-    assertFlawed(cluster -> Thread.sleep(6_000L * EFFORT));
+    assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
   }
 
   @Test
+  @Tag("slow")
   void aWriteThatIsRoutedByAnOldCatalogIsFound() throws Exception {
     planted = () -> PlantedCommands::keepMovedKeys;
-    assertFlawed(cluster -> moveFor(cluster, 8_000L * EFFORT));
+    assertFlawed(cluster -> moveFor(cluster, ROUND_MILLIS));
   }
 
   private void assertFlawed(Meanwhile meanwhile) throws Exception {
-    run(meanwhile);
+    run(meanwhile, () -> history.flaw().isPresent());
+
     assertThat(history.flaw()).isPresent();
   }
 
@@ -196,13 +212,20 @@ class ShardedHistoryTest {
   }
 
   private void judge(Meanwhile meanwhile) throws Exception {
-    run(meanwhile);
+    judge(meanwhile, 0);
+  }
+
+  private void judge(Meanwhile meanwhile, int leastMoves) throws Exception {
+    run(meanwhile, () -> history.size() > 50 && moves.get() >= leastMoves);
+
     assertThat(history.size()).isGreaterThan(50);
+    assertThat(moves.get()).isGreaterThanOrEqualTo(leastMoves);
     assertThat(history.flaw()).isEmpty();
   }
 
-  private void run(Meanwhile meanwhile) throws Exception {
-    long seed = Seeds.of(ShardedHistoryTest.class);
+  /** Adds rounds to one history until it is enough: a slow machine needs more of them. */
+  private void run(Meanwhile meanwhile, BooleanSupplier enough) throws Exception {
+    Random seeds = new Random(Seeds.of(ShardedHistoryTest.class));
     AtomicInteger starts = new AtomicInteger();
     try (LocalCluster cluster =
         LocalCluster.start(
@@ -228,46 +251,59 @@ class ShardedHistoryTest {
       }
       KvNode first = cluster.awaitLeader();
       first.groups().route(Routes.all("a").from(bytes("m"), "m").from(bytes("t"), "t"));
-      boolean[] ended = new boolean[1];
-      List<Thread> clients = new ArrayList<>();
-      List<Throwable> broken = new ArrayList<>();
-      for (int i = 0; i < 6; i++) {
-        String name = "n" + (1 + i % 3);
-        ListClient calls = client(name, new Random(seed + i));
-        Thread client =
-            new Thread(
-                () -> {
-                  try {
-                    while (!ended[0]) {
-                      call(cluster, name, calls);
-                    }
-                  } catch (Throwable e) {
-                    synchronized (broken) {
-                      broken.add(e);
-                    }
-                  }
-                });
-        client.start();
-        clients.add(client);
-      }
-      meanwhile.happens(cluster);
-      ended[0] = true;
-      for (Thread client : clients) {
-        client.join();
-      }
-      assertThat(broken).isEmpty();
-      for (KvNode node : cluster.running()) {
-        var unused = client("at the end " + node.id(), new Random(seed)).readAll(lists(node));
+      for (int i = 0; i < MOST_ROUNDS && !enough.getAsBoolean(); i++) {
+        round(cluster, meanwhile, seeds.nextLong());
       }
     }
     System.out.println(history.size() + " calls, " + moves + " moves");
+  }
+
+  private void round(LocalCluster cluster, Meanwhile meanwhile, long seed) throws Exception {
+    AtomicBoolean ended = new AtomicBoolean();
+    List<Thread> clients = new ArrayList<>();
+    List<Throwable> broken = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      String name = "n" + (1 + i % 3);
+      ListClient calls = client(name, new Random(seed + i));
+      Thread client =
+          new Thread(
+              () -> {
+                try {
+                  while (!ended.get()) {
+                    call(cluster, name, calls);
+                  }
+                } catch (Throwable e) {
+                  synchronized (broken) {
+                    broken.add(e);
+                  }
+                }
+              });
+      client.start();
+      clients.add(client);
+    }
+    try {
+      meanwhile.happens(cluster);
+    } finally {
+      ended.set(true);
+    }
+    for (Thread client : clients) {
+      client.join();
+    }
+    assertThat(broken).isEmpty();
+    for (KvNode node : cluster.running()) {
+      // Without an answer here, the judge takes the last appends for lost.
+      ListClient last = client("at the end " + node.id(), new Random(seed));
+      await()
+          .atMost(PATIENCE.multipliedBy(2))
+          .until(() -> last.readAll(lists(node, ShardedHistoryTest::scan)) == Outcome.OK);
+    }
   }
 
   private void call(LocalCluster cluster, String name, ListClient client)
       throws InterruptedException {
     ListClient.Lists lists;
     try {
-      lists = lists(cluster.node(name));
+      lists = lists(cluster.node(name), reader);
     } catch (RuntimeException e) { // it is away
       Thread.sleep(20);
       return;
@@ -275,7 +311,11 @@ class ShardedHistoryTest {
     var unused = client.call(lists);
   }
 
-  private ListClient.Lists lists(KvNode node) {
+  private static List<KeyValue> scan(KvNode node) {
+    return node.groups().sharded().scan(ALL, 100);
+  }
+
+  private static ListClient.Lists lists(KvNode node, Function<KvNode, List<KeyValue>> reader) {
     return new StoredLists(node.groups().sharded(), () -> reader.apply(node));
   }
 

@@ -53,7 +53,8 @@ class StaleReadTest {
     int stale = 0;
     try (ProcessCluster cluster =
         ProcessCluster.start(folder, 3, Duration.ofMillis(500), Duration.ofMillis(1000))) {
-      for (int i = 0; i < TRIES; i++) {
+      // The control needs a read that wins the race against the new leader's first message.
+      for (int i = 0; i < TRIES || (stale == 0 && i < 10 * TRIES); i++) {
         String older = Integer.toString(2 * i);
         String newer = Integer.toString(2 * i + 1);
         long acknowledgedAt = pauseAndWrite(cluster, older, newer);
@@ -75,8 +76,8 @@ class StaleReadTest {
     reads.clear();
     localReads.clear();
     AtomicBoolean stop = new AtomicBoolean();
-    String old = cluster.awaitLeader();
     putUntilAcknowledged(cluster, cluster.ids(), older);
+    String old = cluster.awaitLeader();
     ExecutorService readers = Executors.newFixedThreadPool(3 * READERS);
     try {
       for (int i = 0; i < READERS; i++) {

@@ -20,15 +20,17 @@ import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.Seeds;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -52,7 +54,7 @@ class TransactTest {
 
   @BeforeAll
   static void startCluster() {
-    cluster = LocalCluster.start(folder, 3);
+    cluster = LocalCluster.start(folder, 3, StableLeader::settings);
   }
 
   @AfterAll
@@ -203,7 +205,7 @@ class TransactTest {
     for (KvNode node : cluster.running()) {
       ReplicatedKv kv = node.kv();
       ReplicatedKv other = another(node);
-      Duration life = Duration.ofSeconds(1);
+      Duration life = Duration.ofSeconds(3);
       long expireAt = kv.put(bytes("other"), bytes("v")).timestamp() + (life.toMillis() << 16);
       Commit unused = kv.write(List.of(Mutation.put(bytes("lock"), bytes("held"), expireAt)));
       List<Boolean> held = new ArrayList<>();
@@ -221,11 +223,11 @@ class TransactTest {
   /* Whether its snapshot was the newest cannot be found out any more. */
   @Test
   void whatTheBodyThrowsAfterTheDeadlineIsStillTheCallers() {
-    ReplicatedKv kv = cluster.awaitLeader().kv().withTimeout(Duration.ofMillis(200));
+    ReplicatedKv kv = cluster.awaitLeader().kv().withTimeout(Duration.ofSeconds(1));
     IllegalArgumentException mine = new IllegalArgumentException("mine");
     Function<Transaction, Integer> body =
         tx -> {
-          LockSupport.parkNanos(Duration.ofMillis(400).toNanos());
+          LockSupport.parkNanos(Duration.ofMillis(1_200).toNanos());
           throw mine;
         };
     assertThatThrownBy(() -> kv.transact(body)).isSameAs(mine);
@@ -303,6 +305,7 @@ class TransactTest {
     int accounts = 6;
     int workers = 6;
     int transfers = 25;
+    long seed = Seeds.of(TransactTest.class);
     ReplicatedKv bank = cluster.awaitLeader().kv();
     for (int i = 0; i < accounts; i++) {
       bank.put(account(i), bytes("100"));
@@ -312,7 +315,8 @@ class TransactTest {
       List<Future<?>> running = new ArrayList<>();
       for (int w = 0; w < workers; w++) {
         ReplicatedKv kv = cluster.running().get(w % 3).kv().withTimeout(Duration.ofSeconds(60));
-        running.add(threads.submit(() -> transfer(kv, accounts, transfers)));
+        Random random = new Random(seed + w);
+        running.add(threads.submit(() -> transfer(kv, accounts, transfers, random)));
       }
       for (Future<?> worker : running) {
         Object unused = worker.get(100, TimeUnit.SECONDS);
@@ -364,10 +368,10 @@ class TransactTest {
   }
 
   /* Each moves money between two accounts, counts itself, and checks the sum that it sees. */
-  private static Object transfer(ReplicatedKv kv, int accounts, int transfers) {
+  private static Object transfer(ReplicatedKv kv, int accounts, int transfers, Random random) {
     for (int i = 0; i < transfers; i++) {
-      int from = ThreadLocalRandom.current().nextInt(accounts);
-      int to = (from + 1 + ThreadLocalRandom.current().nextInt(accounts - 1)) % accounts;
+      int from = random.nextInt(accounts);
+      int to = (from + 1 + random.nextInt(accounts - 1)) % accounts;
       long sum =
           kv.transact(
               tx -> {

@@ -12,6 +12,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ class WatchTest {
 
   @Test
   void aWatchSurvivesItsLeaderAndResumesAfterItsReplica() {
-    try (LocalCluster cluster = LocalCluster.start(folder, 3, WatchTest::patient)) {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3, StableLeader::settings)) {
       KvNode leader = cluster.awaitLeader();
       Seen onLeader = watch(leader, 0);
       List<KvNode> followers =
@@ -64,7 +65,8 @@ class WatchTest {
   @Test
   void aWatchGoesOnAcrossAnInstalledCheckpoint() {
     try (LocalCluster cluster =
-        LocalCluster.start(folder, 3, builder -> patient(builder.checkpointEvery(100)))) {
+        LocalCluster.start(
+            folder, 3, builder -> StableLeader.settings(builder.checkpointEvery(100)))) {
       KvNode leader = cluster.awaitLeader();
       List<KvNode> others =
           cluster.running().stream().filter(node -> !node.id().equals(leader.id())).toList();
@@ -117,11 +119,6 @@ class WatchTest {
       slow.request(Long.MAX_VALUE);
       slow.await(written);
     }
-  }
-
-  /* A write must not be in doubt because a busy machine held a leader up. */
-  private static void patient(KvNode.Builder builder) {
-    builder.electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4));
   }
 
   private void write(KvNode node, int count) {

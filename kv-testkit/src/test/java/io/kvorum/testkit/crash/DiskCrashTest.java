@@ -30,6 +30,9 @@ final class DiskCrashTest {
   private static final List<SyncMode> GROUP_MODES =
       List.of(SyncMode.NOSYNC, SyncMode.NOWAL, SyncMode.SYNC);
 
+  /* Of the script that the next two numbers describe. */
+  private static final long FIXED_SEED = 20_261_123L;
+
   /* Nothing is synced between a checkpoint at step 64 and the end of the steps without direct. */
   private static final int RAFT_ONLY_STEPS = 76;
 
@@ -40,7 +43,7 @@ final class DiskCrashTest {
   static void available() {
     Optional<String> reason = Disk.unavailableReason();
     reason.ifPresent(why -> System.out.println("SKIPPED: real file system shut down: " + why));
-    Assumptions.assumeTrue(reason.isEmpty());
+    Assumptions.assumeTrue(reason.isEmpty(), reason.orElse(""));
   }
 
   @ParameterizedTest
@@ -60,7 +63,7 @@ final class DiskCrashTest {
   @EnumSource(names = {"NOSYNC", "NOWAL"})
   void whatNoFsyncHasReachedIsLost(SyncMode mode) throws Exception {
     DiskRun.Result result =
-        DiskRun.ofStore(mode, Wrong.NOTHING, SEED, RAFT_ONLY_STEPS, Integer.MAX_VALUE);
+        DiskRun.ofStore(mode, Wrong.NOTHING, FIXED_SEED, RAFT_ONLY_STEPS, Integer.MAX_VALUE);
     System.out.println(mode + ": " + result);
     assertThat(result.wrong()).isEmpty();
     assertThat(result.lostEntries()).isPositive();
@@ -71,7 +74,7 @@ final class DiskCrashTest {
   void anUnsyncedDirectWriteIsFoundMissing() throws Exception {
     DiskRun.Result result =
         DiskRun.ofStore(
-            SyncMode.NOSYNC, Wrong.RELAXED_DIRECT, SEED, DIRECT_STEPS, Integer.MAX_VALUE);
+            SyncMode.NOSYNC, Wrong.RELAXED_DIRECT, FIXED_SEED, DIRECT_STEPS, Integer.MAX_VALUE);
     System.out.println("the control found: " + result.wrong());
     assertThat(result.wrong()).contains(StoreVerdict.D2);
   }

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * acknowledged, its replicas end in one state and their stores are sound.
  *
  * <p>Once around the table the victim changes with mode and activity. With more effort every victim
- * is hit in every cell, and further groups are recorded until that is so.
+ * is hit in every cell. Further groups are recorded until that is so.
  */
 @Tag("slow")
 final class GroupCrashTest {
@@ -38,7 +38,7 @@ final class GroupCrashTest {
       List.of(Survivors.NONE, Survivors.PREFIX, Survivors.PAGES);
   private static final List<SyncMode> MODES = List.of(SyncMode.values());
 
-  /** Recorded in each mode with more effort, at most. */
+  /** Recorded in each mode, at most. */
   private static final int MOST_GROUPS = 6;
 
   private static final CrashTable TABLE = new CrashTable();
@@ -66,7 +66,7 @@ final class GroupCrashTest {
       }
       start.close();
     }
-    for (int i = 1; EFFORT > 1 && i < MOST_GROUPS && !untried(mode).isEmpty(); i++) {
+    for (int i = 1; i < MOST_GROUPS && !untried(mode).isEmpty(); i++) {
       wrong.addAll(tryOthers(mode, SEED + i, random));
     }
     assertThat(wrong).isEmpty();
@@ -105,7 +105,7 @@ final class GroupCrashTest {
     return wrong;
   }
 
-  /** What this mode has not met yet, of all that it can. */
+  /** What this mode has not met yet, of all that this effort asks for. */
   private static List<CrashTable.Cell> untried(SyncMode mode) {
     List<CrashTable.Cell> cells = new ArrayList<>();
     for (Victim victim : VICTIMS) {
@@ -117,7 +117,7 @@ final class GroupCrashTest {
     // A leader installs nothing, and nobody leads while the group starts.
     cells.remove(new CrashTable.Cell(Victim.LEADER, Activity.INSTALL, mode));
     cells.remove(new CrashTable.Cell(Victim.LEADER, Activity.START, mode));
-    cells.removeIf(cell -> TABLE.losses(cell) > 0);
+    cells.removeIf(cell -> EFFORT > 1 ? TABLE.losses(cell) > 0 : isTried(mode, cell.activity()));
     return cells;
   }
 
@@ -210,9 +210,7 @@ final class GroupCrashTest {
             .isEqualTo(writesFiles(mode, activity));
       }
       assertThat(isTried(mode, Activity.START)).as(mode + ", start").isTrue();
-      if (EFFORT > 1) {
-        assertThat(untried(mode)).as("cells that were not tried").isEmpty();
-      }
+      assertThat(untried(mode)).as("cells that were not tried").isEmpty();
     }
     for (SyncMode mode : DONE_MEMBERS) {
       assertThat(isTried(mode, Activity.MEMBERS)).as(mode + ", members").isTrue();

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit;
+
+import io.kvorum.raft.KvNode;
+import java.time.Duration;
+
+/** Settings for a test whose subject needs one replica to stay the leader. */
+public final class StableLeader {
+
+  private StableLeader() {}
+
+  /** The pauses of a busy machine exceed the election timeout of {@link LocalCluster}, not this. */
+  public static void settings(KvNode.Builder builder) {
+    builder.electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4));
+  }
+}
