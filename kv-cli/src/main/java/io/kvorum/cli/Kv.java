@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.SyncMode;
 import io.kvorum.cli.backup.BackupCommand;
+import io.kvorum.cli.backup.BackupsCommand;
 import io.kvorum.cli.backup.RestoreCommand;
 import io.kvorum.cli.chaos.ChaosCommand;
 import io.kvorum.cli.check.CheckCommand;
@@ -66,6 +67,7 @@ import picocli.CommandLine.TypeConversionException;
       ExportCommand.class,
       ImportCommand.class,
       BackupCommand.class,
+      BackupsCommand.class,
       RestoreCommand.class,
       MoveLargeCommand.class,
       StatusCommand.class,

@@ -35,6 +35,7 @@ class BackupCommandsTest {
       String at = "--at=" + Objects.requireNonNull(node.members().get("n1")).address();
       assertThat(Run.of("put", at, "k", "v").code()).isZero();
       assertThat(Run.of("get", at, "k").out().strip()).isEqualTo("v");
+      assertThat(Run.of("backup", at, backups).code()).isZero();
       Path file = folder.resolve("all.csv");
       assertThat(Run.of("export", at, file.toString()).code()).isZero();
       assertThat(Run.of("delete", at, "k").code()).isZero();
@@ -45,7 +46,16 @@ class BackupCommandsTest {
       assertThat(backup.code()).as(backup.err()).isZero();
       assertThat(node.kv().delete("k".getBytes(UTF_8))).isNotNull();
     }
-    assertThat(Run.of("check", backups).out()).contains("sound, 1 keys");
+    assertThat(Run.of("backups", "list", "--json", backups).out())
+        .hasLineCount(2)
+        .contains("\"timestamp\":");
+    for (String bad : List.of("--keep=0", "--older-than=3m", "--older-than=-1d", "--")) {
+      assertThat(Run.of("backups", "prune", bad, backups).code()).as(bad).isEqualTo(2);
+    }
+    assertThat(Run.of("backups", "prune", "--older-than=30d", backups).out())
+        .contains("0 deleted, 2 kept");
+    assertThat(Run.of("backups", "prune", "--keep=1", backups).out()).contains("1 deleted, 1 kept");
+    assertThat(Run.of("check", backups).out()).contains("sound, 1 keys", ": restores 20");
     String copy = folder.resolve("copy").toString();
     Run restored =
         Run.of("restore", backups, copy, "--id=r1", "--address=127.0.0.1:7001", "--cluster=new");
@@ -110,6 +120,9 @@ class BackupCommandsTest {
             List.of("get", "k", "--dir", dir),
             List.of("get", "k", "--dir", dir, "--at", "127.0.0.1:1"),
             List.of("restore", dir, dir),
+            List.of("backups"),
+            List.of("backups", "list", dir),
+            List.of("backups", "prune", "--keep=1", dir),
             List.of("restore", folder.toString(), dir, "--time", "yesterday"),
             List.of("restore", folder.toString(), dir, "--time", "2026-05-31T18:30:00"),
             List.of("restore", folder.toString(), dir, "--id", "n2"),

@@ -17,25 +17,33 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
  * The groups of the store over several groups, as its backups see them.
  *
- * @param first this node's replica of its first group
+ * @param firstReplica this node's replica of its first group
  * @param replicas those of the others, by name; empty if it has none that works
- * @param timeout for a replica to apply what is committed
+ * @param hosted a view of their names
+ * @param timeout of calls
  */
 record KeptGroups(
-    GroupReplica first,
+    GroupReplica firstReplica,
     Function<String, Optional<GroupReplica>> replicas,
+    Set<String> hosted,
     Sharding sharding,
     Duration timeout)
     implements GroupsBackup.Groups {
 
   @Override
+  public Backups first() {
+    return firstReplica.backups();
+  }
+
+  @Override
   public Map<String, Backups> sources() {
-    Map<String, Backups> sources = new HashMap<>(Map.of("", first.backups()));
+    Map<String, Backups> sources = new HashMap<>();
     List<String> routed = sharding.groups();
     if (routed.isEmpty()) {
       throw new InvalidArgumentException(
@@ -61,16 +69,14 @@ record KeptGroups(
   }
 
   @Override
-  public Moment moment() {
-    return sharding.moment(Deadline.after(timeout));
+  public Moment moment(Deadline deadline) {
+    return sharding.moment(deadline);
   }
 
   @Override
-  public LogPosition awaitApplied(String group, long ts) {
-    AppliedWaiters applied = (group.isEmpty() ? first : here(group)).state().applied();
-    long unused =
-        Waiting.until(
-            Deadline.after(timeout), applied.awaitTimestamp(ts), UnavailableException::new);
-    return applied.applied();
+  public LogPosition awaitApplied(String group, long ts, Deadline deadline) {
+    AppliedWaiters applied = (group.isEmpty() ? firstReplica : here(group)).state().applied();
+    long unused = Waiting.until(deadline, applied.awaitTimestamp(ts), UnavailableException::new);
+    return applied.last().position();
   }
 }

@@ -152,6 +152,11 @@ public final class KvGroup {
     return serving().backups().keep(folder, every);
   }
 
+  /** As {@link KvNode#backupAge}, for this group. */
+  public Optional<Duration> backupAge() {
+    return replica().backups().age();
+  }
+
   /** As {@link KvNode#live}, for this group. */
   public HealthAnswer live() {
     return replica().health().live();

@@ -523,7 +523,8 @@ public final class KvGroups {
    * were at one moment after this call; with {@link KvNode.Builder#restore(Path)}, a node gets all
    * of them back. It holds what has changed since the last call with the folder; once a day, all is
    * copied again, but files that are the same are shared. This node must have a replica of each
-   * group. What the first group holds is of a moment just before.
+   * group. What the first group holds is of a moment just before. Groups without routes are left
+   * out, with a warning: use {@link KvGroup#backup} for each.
    *
    * @return the time of that moment
    * @throws InvalidArgumentException if a group has no replica here, or no routes are defined
@@ -538,8 +539,8 @@ public final class KvGroups {
 
   /**
    * Keeps every commit of all groups of {@link #sharded} in a folder, until this node or the result
-   * is closed. Once a minute there is a moment more to which {@link KvNode.Builder#restore(Path,
-   * Instant)} can go. This node must have a replica of each group.
+   * is closed. Once a minute and at the close there is a moment more to which {@link
+   * KvNode.Builder#restore(Path, Instant)} can go. This node must have a replica of each group.
    *
    * @param every time between two backups of everything, 1 minute or more; a restore carries out
    *     the commits since the last one
@@ -554,7 +555,8 @@ public final class KvGroups {
   }
 
   private GroupsBackup.Groups kept() {
-    return new KeptGroups(first, this::replica, sharding, host.settings().requestTimeout());
+    return new KeptGroups(
+        first, this::replica, groups.keySet(), sharding, host.settings().requestTimeout());
   }
 
   /** The same for programs that run no node. */

@@ -315,6 +315,7 @@ public final class KvNode implements AutoCloseable {
    *
    * <p>A backup does not hold the node-local stores and the members of the group.
    *
+   * @throws io.kvorum.api.InvalidArgumentException if the folder is that of another group
    * @throws io.kvorum.api.StoreLockedException if another backup is being written to the folder
    * @throws KvException if it cannot be written; no part of it stays
    */
@@ -333,7 +334,7 @@ public final class KvNode implements AutoCloseable {
   public void backup(OutputStream out) {
     ArgumentChecks.notNull(out, "out");
     serving().check();
-    group.backups().write(group.state().store(), out);
+    group.backups().write(out);
   }
 
   /**
@@ -348,6 +349,16 @@ public final class KvNode implements AutoCloseable {
   public ContinuousBackup keepBackups(Path folder, Duration every) {
     serving().check();
     return group.backups().keep(folder, every);
+  }
+
+  /**
+   * The age of the newest state that the backups of this replica restore, counting those since its
+   * start. It does not grow in a quiet group while this replica is ready and keeps every commit.
+   * Until the first backup is written, it counts from the call of {@link #keepBackups}. Empty if
+   * this replica has neither taken nor kept any. Never blocks.
+   */
+  public Optional<Duration> backupAge() {
+    return group.backups().age();
   }
 
   /**

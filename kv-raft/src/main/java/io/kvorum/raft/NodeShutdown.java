@@ -45,10 +45,10 @@ final class NodeShutdown {
 
   /** Runs once, in a thread that nobody interrupts; the caller sees to that. */
   void run() {
-    group.backups().close(); // while there is a log to read
     if (groups != null) {
-      groups.close();
+      groups.close(); // first: their last moment needs the commits of this group
     }
+    group.backups().close(); // while there is a log to read
     group.leave();
     group.settle();
     if (groups != null) {

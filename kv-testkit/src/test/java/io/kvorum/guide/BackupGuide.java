@@ -3,6 +3,8 @@ package io.kvorum.guide;
 
 import io.kvorum.api.Commit;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.ContinuousBackup;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +19,15 @@ final class BackupGuide {
   /** Keeps every commit, and adds a backup of everything once a day. */
   static ContinuousBackup keep(KvNode node, Path folder) {
     return node.keepBackups(folder, Duration.ofDays(1));
+  }
+
+  // guide ends
+
+  // guide: prune
+  /** Keeps each moment of the last 30 days, and at least 3 backups. */
+  static BackupReport prune(Path folder) {
+    BackupFolder.prune(folder, 3, Duration.ofDays(30));
+    return BackupFolder.verify(folder);
   }
 
   // guide ends

@@ -40,6 +40,7 @@ class BackupGuideTest {
             .until(() -> kept.reached().index() >= bad.position().index());
       }
     }
+    assertThat(BackupGuide.prune(backups).isSound()).isTrue();
     String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
     try (KvNode node = BackupGuide.restore(backups, between, folder.resolve("new"), address)) {
       assertThat(node.kv().get(KEY)).isEqualTo("good".getBytes(UTF_8));

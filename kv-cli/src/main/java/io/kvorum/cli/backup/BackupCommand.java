@@ -7,6 +7,7 @@ import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupParts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -56,22 +57,23 @@ public final class BackupCommand implements Callable<Integer> {
     Terminal terminal = Terminal.of(spec);
     try (RunningMember member = RunningMember.reach(addresses, tls.dialling(), group.name())) {
       Backup backup = member.replica().backup(folder);
-      if (json) {
-        terminal.print(
-            new JsonObject()
-                .put("path", backup.path().toString())
-                .put("timestamp", backup.last().timestamp())
-                .put("time", backup.time().toString())
-                .toString());
-      } else {
-        terminal.print(
-            backup.path()
-                + " holds everything up to commit "
-                + backup.last().timestamp()
-                + ", of "
-                + backup.time());
+      terminal.print(line(backup, json));
+      List<byte[]> lost = backup.lostKeys();
+      if (!lost.isEmpty()) {
+        terminal.say("the backup " + BackupParts.lacking(lost));
       }
     }
     return 0;
+  }
+
+  static String line(Backup backup, boolean json) {
+    long timestamp = backup.last().timestamp();
+    return json
+        ? new JsonObject()
+            .put("path", backup.path().toString())
+            .put("timestamp", timestamp)
+            .put("time", backup.time().toString())
+            .toString()
+        : backup.path() + " holds everything up to commit " + timestamp + ", of " + backup.time();
   }
 }

@@ -3,13 +3,33 @@ package io.kvorum.cli.backup;
 
 import io.kvorum.cli.entries.InvalidInputException;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** A time as an argument. */
+/** A time or an age as an argument. */
 final class Times {
 
+  private static final Pattern AGE = Pattern.compile("(\\d{1,6}) ?(d|h|min)");
+
   private Times() {}
+
+  /** Days, hours or minutes. A bare "m" is refused: it may be meant as months. */
+  static Duration age(String text) {
+    Matcher age = AGE.matcher(text.strip().toLowerCase(Locale.ROOT));
+    if (!age.matches()) {
+      throw new InvalidInputException("\"" + text + "\" is no age; write it as 30d, 12h or 90min");
+    }
+    long count = Long.parseLong(age.group(1));
+    return switch (age.group(2)) {
+      case "d" -> Duration.ofDays(count);
+      case "h" -> Duration.ofHours(count);
+      default -> Duration.ofMinutes(count);
+    };
+  }
 
   /** ISO 8601 with its zone: without one it would mean another moment on another host. */
   static Instant parse(String text) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code kv backup} and {@code kv restore}. */
+/** {@code kv backup}, {@code kv backups} and {@code kv restore}. */
 @NullMarked
 package io.kvorum.cli.backup;
 

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
@@ -46,6 +47,11 @@ public final class CheckpointExport {
 
     /** Written when the store's files are complete in the copy, in this directory. */
     byte[] about(Path database) throws IOException;
+
+    /** Whether a copy of the same name, which is there already, is as good as the new one. */
+    default boolean keeps(Path existing) throws IOException {
+      return true;
+    }
   }
 
   /** A checkpoint that can be copied, on this host or another one. One thread at a time. */
@@ -88,12 +94,12 @@ public final class CheckpointExport {
 
   /**
    * Copies a checkpoint into a folder, under the name that it has on its replica, durably on
-   * return. A table file that the newest copy there has too becomes a link to it. What is copied is
-   * compared with the checkpoint's hashes. When this throws, nothing with the name of a checkpoint
-   * was added.
+   * return. A table file that the newest copy there has unchanged becomes a link to it. Each file
+   * is compared with the checkpoint's hashes. When this throws, nothing with the name of a
+   * checkpoint was added. The caller keeps other writers out of the folder.
    *
    * @param noteName name of the additional file
-   * @return the copy; the one that is there already, if there is one
+   * @return the copy
    * @throws CancelledException when {@code cancel} says so
    */
   public static Path copy(
@@ -103,11 +109,8 @@ public final class CheckpointExport {
         CheckpointManifest.decode(new String(source.manifest(), StandardCharsets.UTF_8));
     String name = Checkpoint.name(manifest.position());
     Path copy = folder.resolve(name);
-    if (Files.exists(copy)) {
-      return copy;
-    }
     Path unfinished = folder.resolve(UNFINISHED + name);
-    DurableFiles.deleteTree(unfinished);
+    deleteUnfinished(folder);
     try {
       Map<String, Path> tables = newestTables(folder);
       Set<Path> directories = new TreeSet<>(Comparator.reverseOrder()); // the deepest first
@@ -119,7 +122,7 @@ public final class CheckpointExport {
         Files.createDirectories(parent);
         directories.add(parent);
         Path same = tables.get(file.sha256());
-        if (same == null || !isLinked(same, target)) {
+        if (same == null || !isUnchanged(same, file, cancel) || !isLinked(same, target)) {
           copy(source, target, file, cancel);
         }
         files.add(file);
@@ -134,15 +137,35 @@ public final class CheckpointExport {
       for (Path directory : directories) {
         DurableFiles.sync(directory);
       }
-      DurableFiles.rename(unfinished, copy);
+      if (Files.exists(copy) && !note.keeps(copy)) {
+        retire(copy);
+      }
+      if (!Files.exists(copy)) {
+        DurableFiles.rename(unfinished, copy);
+      }
+      deleteUnfinished(folder);
       return copy;
     } catch (IOException | RuntimeException | Error e) {
       try {
         DurableFiles.deleteTree(unfinished);
       } catch (IOException left) {
-        e.addSuppressed(left); // the next copy of this checkpoint deletes it
+        e.addSuppressed(left); // the next copy deletes it
       }
       throw e;
+    }
+  }
+
+  /** Takes a copy out of its folder, at once and durably; {@link #deleteUnfinished} deletes it. */
+  public static void retire(Path copy) throws IOException {
+    DurableFiles.rename(copy, copy.resolveSibling(UNFINISHED + "deletion-" + copy.getFileName()));
+  }
+
+  /** Deletes retired copies, and those whose writers were stopped. No writer may be at work. */
+  public static void deleteUnfinished(Path folder) throws IOException {
+    for (Path each : DurableFiles.list(folder)) {
+      if (each.getFileName().toString().matches(UNFINISHED + "(deletion-)?checkpoint-.*")) {
+        DurableFiles.deleteTree(each);
+      }
     }
   }
 
@@ -167,29 +190,64 @@ public final class CheckpointExport {
         .toList();
   }
 
-  /** The position that a copy or a checkpoint holds, by its manifest. */
-  public static LogPosition position(Path checkpoint) throws IOException {
-    return CheckpointManifest.read(checkpoint).position();
+  /** The position that a copy holds, by its name; empty if that is no name of a copy. */
+  public static Optional<LogPosition> position(Path copy) {
+    return Checkpoint.positionOf(copy);
   }
 
-  /* Of the newest copy, by hash. One that cannot be read shares nothing; a check tells why. */
+  /** The additional file of a copy, compared with the manifest. */
+  public static byte[] note(Path copy, String noteName) throws IOException {
+    Path file = copy.resolve(noteName);
+    if (!CheckpointManifest.read(copy).files().contains(CheckpointManifest.entry(noteName, file))) {
+      throw new IOException(file + " is damaged: its SHA-256 is not that of the manifest");
+    }
+    return Files.readAllBytes(file);
+  }
+
+  /* Of the newest copy, by hash. Terms come first: a restored group goes back in its indexes. */
   private static Map<String, Path> newestTables(Path folder) throws IOException {
-    Map<String, Path> tables = new HashMap<>();
-    List<Path> copies = new ArrayList<>(CheckpointCheck.checkpoints(folder));
-    copies.sort(Comparator.comparing(copy -> Checkpoint.positionOf(copy).orElseThrow()));
-    if (copies.isEmpty()) {
-      return tables;
+    Optional<Path> newest =
+        CheckpointCheck.checkpoints(folder).stream()
+            .max(
+                Comparator.comparing(
+                    copy -> position(copy).orElseThrow(),
+                    Comparator.comparingLong(LogPosition::term)
+                        .thenComparingLong(LogPosition::index)));
+    if (newest.isEmpty()) {
+      return Map.of();
     }
-    Path newest = copies.get(copies.size() - 1);
-    for (CheckpointManifest.Entry file : CheckpointManifest.read(newest).files()) {
-      Path table = newest.resolve(file.path());
-      if (file.path().endsWith(TABLE_SUFFIX)
-          && Files.exists(table)
-          && Files.size(table) == file.size()) {
-        tables.put(file.sha256(), table);
+    try {
+      Map<String, Path> tables = new HashMap<>();
+      for (CheckpointManifest.Entry file : CheckpointManifest.read(newest.get()).files()) {
+        if (file.path().endsWith(TABLE_SUFFIX)) {
+          tables.put(file.sha256(), newest.get().resolve(file.path()));
+        }
       }
+      return tables;
+    } catch (IOException e) {
+      return Map.of(); // a damaged copy shares nothing
     }
-    return tables;
+  }
+
+  private static boolean isUnchanged(
+      Path file, CheckpointManifest.Entry expected, Cancellation cancel) {
+    MessageDigest sha256 = CheckpointManifest.digest("SHA-256");
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] buffer = new byte[BUFFER_BYTES];
+      for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
+        sha256.update(buffer, 0, n);
+        check(cancel);
+      }
+    } catch (IOException e) {
+      return false; // it is copied anew
+    }
+    return HexFormat.of().formatHex(sha256.digest()).equals(expected.sha256());
+  }
+
+  private static void check(Cancellation cancel) {
+    if (cancel.isCancelled()) {
+      throw new CancelledException("the copy of a checkpoint was broken off");
+    }
   }
 
   /* Not every file system has links; without them each copy holds all of its files. */
@@ -219,9 +277,7 @@ public final class CheckpointExport {
           int unused = out.write(rest);
         }
         out.force(false); // little by little: the log's own fsyncs wait behind this one
-        if (cancel.isCancelled()) {
-          throw new CancelledException("the copy of a checkpoint was broken off");
-        }
+        check(cancel);
         LockSupport.parkNanos(PAUSES * (System.nanoTime() - begin));
         begin = System.nanoTime();
       }

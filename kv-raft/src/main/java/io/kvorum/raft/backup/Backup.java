@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.fsm.interpret.LogTime;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 
 /**
  * A backup in a folder.
@@ -17,6 +18,20 @@ public record Backup(Path path, Commit last) {
   /** The time of the last commit in it, by the clock of the group. */
   public Instant time() {
     return time(last.timestamp());
+  }
+
+  /**
+   * The keys with a large value whose bytes were on no replica when the backup was taken; usually
+   * none. After a restore these values cannot be read either. Reads the backup's directory.
+   *
+   * @throws io.kvorum.api.StoreCorruptException if the backup is damaged or gone
+   */
+  public List<byte[]> lostKeys() {
+    return BackupNote.read(path).lostKeys();
+  }
+
+  static String describe(long commitTs) {
+    return time(commitTs) + " (commit " + commitTs + ")";
   }
 
   static Instant time(long commitTs) {

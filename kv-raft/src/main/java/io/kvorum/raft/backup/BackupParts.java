@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.backup;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.PartReads;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Part;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.StoredRecords;
@@ -15,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +27,8 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * The bytes of large values in backups: each backup has a directory with the parts that its store
@@ -33,6 +40,8 @@ public final class BackupParts {
 
   /** How much longer it rests than it works, because writes go on meanwhile. */
   private static final int PAUSES = 4;
+
+  private static final int SHOWN_KEYS = 20;
 
   private static final Pattern PATH = Pattern.compile(DIRECTORY + "/([0-9a-f]{64})\\.([0-9]{1,9})");
 
@@ -51,105 +60,117 @@ public final class BackupParts {
         : Optional.empty();
   }
 
-  /** Gives the bytes of a part; the taker compares them. */
+  /** Gives the bytes of a part, or none if no replica has them; the taker compares them. */
   interface Source {
     InputStream open(Part part) throws IOException;
   }
 
-  /** The parts that the store in these files refers to. */
-  static Set<Part> wanted(Path database) {
+  /** The parts that a store refers to. */
+  static Set<Part> wanted(StoredRecords records) {
     Set<Part> wanted = new LinkedHashSet<>();
-    try (StoredRecords records = StoredRecords.openDatabase(database)) {
-      records.forEachState(
-          PartReads.records(), (key, value) -> PartReads.part(key, value).ifPresent(wanted::add));
-    }
+    records.forEachState(
+        PartReads.records(), (key, value) -> PartReads.part(key, value).ifPresent(wanted::add));
     return wanted;
   }
 
-  /**
-   * Adds what a backup needs that is being written; durable on return. A part that an earlier
-   * backup of the folder has becomes a link to it.
-   *
-   * @param database the complete store in the new backup
-   */
-  static void add(Source source, Path folder, Path database, Cancellation cancel)
-      throws IOException {
-    Set<Part> wanted = wanted(database);
-    if (!wanted.isEmpty()) {
-      add(wanted, source, in(folder), database.resolveSibling(DIRECTORY), cancel);
-    }
+  /** The parts that an entry of the log refers to. */
+  static Set<Part> wanted(LogReplay.Entry entry) {
+    ByteString command = entry.command();
+    return command == null ? Set.of() : new LinkedHashSet<>(Commands.parts(command));
   }
 
   /**
-   * Adds parts to a directory, which is made if it is missing; durable on return.
+   * Adds parts to a directory, which is made if it is needed; durable on return. A part that the
+   * folder has unchanged becomes a link to it.
    *
-   * @param earlier directories where some of them may be
+   * @return those that neither the folder nor a replica has
    */
-  static void add(
-      Set<Part> wanted, Source source, List<Path> earlier, Path directory, Cancellation cancel)
+  static Set<Part> add(
+      Set<Part> wanted, Source source, Path folder, Path directory, Cancellation cancel)
       throws IOException {
+    Set<Part> lost = new LinkedHashSet<>();
+    if (wanted.isEmpty()) {
+      return lost;
+    }
+    List<Path> earlier = in(folder);
     DurableFiles.create(directory);
     for (Part part : wanted) {
+      if (cancel.isCancelled()) {
+        throw new CancelledException("a backup was broken off");
+      }
       Path file = directory.resolve(part.sha256());
-      if (!Files.exists(file) && !isLinked(part, earlier, file)) {
+      if (find(part, List.of(directory)).isEmpty() && !isLinked(part, earlier, file)) {
         long begin = System.nanoTime();
-        byte[] content;
-        try (InputStream in = source.open(part)) {
-          content = in.readNBytes(part.length());
+        Optional<byte[]> content = fetch(part, source);
+        if (content.isEmpty()) {
+          content = find(part, earlier);
         }
-        check(part, content, file);
-        DurableFiles.replace(file, content);
-        if (cancel.isCancelled()) {
-          throw new CancelledException("a backup was broken off");
+        if (content.isEmpty()) {
+          lost.add(part);
+        } else {
+          DurableFiles.replace(file, content.get());
         }
         LockSupport.parkNanos(PAUSES * (System.nanoTime() - begin));
       }
     }
     DurableFiles.sync(directory);
+    return lost;
+  }
+
+  /** The bytes of a part; empty if no replica has them. */
+  static Optional<byte[]> fetch(Part part, Source source) throws IOException {
+    try (InputStream in = source.open(part)) {
+      byte[] content = in.readNBytes(part.length());
+      if (content.length == 0) {
+        return Optional.empty();
+      } else if (!Part.of(ByteBuffer.wrap(content)).equals(part)) {
+        throw new IOException("the part " + part.sha256() + " of a large value arrived damaged");
+      }
+      return Optional.of(content);
+    }
   }
 
   /* Not every file system has links; without them each backup holds all of its parts. */
   private static boolean isLinked(Part part, List<Path> earlier, Path link) {
-    for (Path directory : earlier) {
-      Path same = directory.resolve(part.sha256());
-      try {
-        if (Files.exists(same) && Files.size(same) == part.length()) {
-          Files.createLink(link, same);
+    try {
+      for (Path directory : earlier) {
+        if (find(part, List.of(directory)).isPresent()) {
+          Files.createLink(link, directory.resolve(part.sha256()));
           return true;
         }
-      } catch (IOException | UnsupportedOperationException e) {
-        return false;
       }
+      return false;
+    } catch (IOException | UnsupportedOperationException e) {
+      return false;
     }
-    return false;
+  }
+
+  /** Names the keys whose large values a backup lacks, for a message. */
+  public static String lacking(List<byte[]> keys) {
+    return "lacks large values whose bytes were on no replica, of the keys "
+        + keys.stream().limit(SHOWN_KEYS).map(BackupParts::shown).collect(Collectors.joining(", "))
+        + (keys.size() > SHOWN_KEYS ? " and " + (keys.size() - SHOWN_KEYS) + " more" : "");
+  }
+
+  private static String shown(byte[] key) {
+    String text = new String(key, ISO_8859_1);
+    return text.matches("[ -~]*") ? '"' + text + '"' : HexFormat.of().formatHex(key);
   }
 
   /** The directories with parts of a backup, or of a folder of backups of one group or of all. */
   public static List<Path> in(Path folder) throws IOException {
     List<Path> found = new ArrayList<>(List.of(directory(folder)));
-    for (Path group : Moment.areIn(folder) ? Moment.foldersIn(folder) : List.<Path>of()) {
+    for (Path group : Moment.areIn(folder) ? Moments.folders(folder) : List.<Path>of()) {
       found.addAll(in(group));
     }
     for (Path backup : CheckpointExport.copies(folder)) {
       found.add(0, directory(backup)); // the newest first
     }
-    Path logs = ContinuousBackup.logs(folder);
-    for (LogFile log : Files.isDirectory(logs) ? LogFile.in(logs) : List.<LogFile>of()) {
+    for (LogFile log : LogFile.in(folder)) {
       found.add(directory(log));
     }
     found.removeIf(directory -> !Files.isDirectory(directory));
     return found;
-  }
-
-  /**
-   * Reads the parts that the store of a backup refers to.
-   *
-   * @throws StoreCorruptException naming the first that was cut, changed or lost
-   */
-  static void check(Path backup, Path database) throws IOException {
-    for (Part part : wanted(database)) {
-      byte[] unused = read(part, List.of(directory(backup)));
-    }
   }
 
   /** Where a backup has its parts; missing if there are none. */
@@ -176,24 +197,19 @@ public final class BackupParts {
     return Optional.empty();
   }
 
-  /** The bytes of a part, from the first directory that has it. */
+  /** As {@link #find}; StoreCorruptException names a part that was cut, changed or lost. */
   static byte[] read(Part part, List<Path> directories) throws IOException {
-    for (Path directory : directories) {
-      Path file = directory.resolve(part.sha256());
-      if (Files.exists(file)) {
-        byte[] content = Files.readAllBytes(file);
-        check(part, content, file);
-        return content;
-      }
-    }
-    throw new StoreCorruptException(
-        "the part " + part.sha256() + " of a large value is missing in " + directories, null);
+    return find(part, directories).orElseThrow(() -> missing(part, directories));
   }
 
-  private static void check(Part part, byte[] content, Path file) {
-    if (content.length != part.length() || !Part.of(ByteBuffer.wrap(content)).equals(part)) {
-      throw new StoreCorruptException(
-          file + " is damaged: its bytes are not those that its name says", null);
-    }
+  static StoreCorruptException missing(Part part, List<Path> directories) {
+    return new StoreCorruptException(
+        directories.stream()
+            .map(directory -> directory.resolve(part.sha256()))
+            .filter(Files::exists)
+            .findFirst()
+            .map(file -> file + " is damaged: its bytes are not those that its name says")
+            .orElse("the part " + part.sha256() + " of a large value is missing in " + directories),
+        null);
   }
 }

@@ -3,15 +3,18 @@ package io.kvorum.raft.backup;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.checkpoint.HeldCheckpoint;
+import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Part;
 import io.kvorum.raft.call.CompletionCause;
 import io.kvorum.raft.call.Deadline;
+import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.parts.PartReaders;
 import io.kvorum.raft.parts.PartSource;
 import java.io.ByteArrayInputStream;
@@ -23,7 +26,9 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
-import java.util.function.LongSupplier;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -35,17 +40,24 @@ public final class BackupSource {
 
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration PART_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(3);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final String HOLDER = "a backup";
 
   private final KvStateMachine stateMachine;
   private final RaftLog log;
-  private final LongSupplier applied;
+  private final CheckpointableStore store;
+  private final Supplier<Commit> applied;
+  private final BooleanSupplier isReady;
   private final Cancellation closing;
   private final PartSource parts;
   private final PartReaders readers;
 
+  private volatile boolean hasAwaitedHistory;
+
   /**
-   * @param applied index of the last entry that can be read in the store; committed, therefore
+   * @param applied the last entry that can be read in the store; committed, therefore
+   * @param isReady whether the replica keeps up with its group
    * @param closing ends what is being written when the replica closes
    * @param parts where the bytes of large values are
    * @param readers of this node, whose parts stay
@@ -53,13 +65,17 @@ public final class BackupSource {
   public BackupSource(
       KvStateMachine stateMachine,
       RaftLog log,
-      LongSupplier applied,
+      CheckpointableStore store,
+      Supplier<Commit> applied,
+      BooleanSupplier isReady,
       Cancellation closing,
       PartSource parts,
       PartReaders readers) {
     this.stateMachine = stateMachine;
     this.log = log;
+    this.store = store;
     this.applied = applied;
+    this.isReady = isReady;
     this.closing = closing;
     this.parts = parts;
     this.readers = readers;
@@ -69,8 +85,28 @@ public final class BackupSource {
     return closing;
   }
 
+  boolean isReady() {
+    return isReady.getAsBoolean();
+  }
+
+  /** The first call waits briefly for a new group's id. During a rolling upgrade there is none. */
+  Lineage lineage() {
+    Deadline deadline = Deadline.after(HISTORY_TIMEOUT);
+    Lineage lineage = Lineage.of(store);
+    while (lineage.current().isEmpty()
+        && !hasAwaitedHistory
+        && !deadline.hasPassed()
+        && !closing.isCancelled()) {
+      Waiting.pause(POLL_NANOS, "before a backup");
+      lineage = Lineage.of(store);
+    }
+    hasAwaitedHistory = true;
+    return lineage;
+  }
+
   /** Holds a checkpoint of everything that this replica has applied by now. */
   HeldCheckpoint checkpoint() {
+    Lineage unusedLineage = lineage();
     try {
       LogPosition unused = stateMachine.checkpoint(CHECKPOINT_TIMEOUT).join();
     } catch (CompletionException e) {
@@ -136,7 +172,7 @@ public final class BackupSource {
   }
 
   /** Writes the store into a stream, and the parts that it refers to. */
-  void write(CheckpointableStore store, OutputStream out) {
+  void write(OutputStream out) {
     try (PartReaders.Reader reader = readers.begin()) {
       BackupStream.write(store, this::open, out);
     } catch (IOException e) {
@@ -144,9 +180,10 @@ public final class BackupSource {
     }
   }
 
-  /** The bytes of a part of a large value. */
+  /** The bytes of a part of a large value; none if no replica has them. */
   InputStream open(Part part) {
-    return new ByteArrayInputStream(parts.read(part, Deadline.after(PART_TIMEOUT)));
+    return new ByteArrayInputStream(
+        parts.find(part, Deadline.after(PART_TIMEOUT)).orElse(new byte[0]));
   }
 
   /** Holds the newest checkpoint, and the log behind it; null if there is none. */
@@ -154,8 +191,8 @@ public final class BackupSource {
     return stateMachine.holdCheckpoint(HOLDER);
   }
 
-  long applied() {
-    return applied.getAsLong();
+  Commit applied() {
+    return applied.get();
   }
 
   /** Whether the log still has this entry, of this term. */

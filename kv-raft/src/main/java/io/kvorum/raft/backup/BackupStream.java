@@ -18,15 +18,21 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A backup as a stream: that of a snapshot of the store, and before it the parts that the store
  * refers to, if there are any. The package specifies the bytes.
  */
 final class BackupStream {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
 
   private static final byte[] MAGIC = "KVPARTS1".getBytes(US_ASCII);
   private static final int PART = 1;
@@ -48,24 +54,33 @@ final class BackupStream {
     try (MvccSnapshot snapshot = store.snapshot()) {
       unused = PartReads.visit(store, wanted::add);
       if (!wanted.isEmpty()) {
-        write(wanted, parts, new DataOutputStream(out));
+        Set<Part> lost = write(wanted, parts, new DataOutputStream(out));
+        if (!lost.isEmpty()) {
+          LOG.warn("a backup stream {}", BackupParts.lacking(PartReads.keys(store, lost)));
+        }
       }
       snapshot.writeTo(out);
     }
   }
 
-  private static void write(Set<Part> wanted, BackupParts.Source parts, DataOutputStream out)
+  /* Returns the parts that no replica has. */
+  private static Set<Part> write(Set<Part> wanted, BackupParts.Source parts, DataOutputStream out)
       throws IOException {
     out.write(MAGIC);
+    Set<Part> lost = new HashSet<>();
     for (Part part : wanted) {
-      out.writeByte(PART);
-      out.write(part.encode());
-      try (InputStream in = parts.open(part)) {
-        long unused = in.transferTo(out);
+      Optional<byte[]> content = BackupParts.fetch(part, parts);
+      if (content.isEmpty()) {
+        lost.add(part);
+      } else {
+        out.writeByte(PART);
+        out.write(part.encode());
+        out.write(content.get());
       }
     }
     out.writeByte(END);
     out.flush();
+    return lost;
   }
 
   /**

@@ -2,19 +2,21 @@
 package io.kvorum.raft.backup;
 
 import io.kvorum.api.Cancellation;
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.store.ArgumentChecks;
-import io.kvorum.store.DirectoryLock;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Takes the backups of a replica that runs. Thread-safe. */
 public final class Backups implements AutoCloseable {
@@ -24,6 +26,8 @@ public final class Backups implements AutoCloseable {
   private final String replica;
   private final BackupSource source;
   private final Set<ContinuousBackup> open = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Instant restorable; // written under this
+  private volatile @Nullable Instant firstKept; // likewise
 
   public Backups(String replica, BackupSource source) {
     this.replica = replica;
@@ -37,23 +41,22 @@ public final class Backups implements AutoCloseable {
    * @throws KvException if it cannot be written; nothing of it stays
    */
   public Backup take(Path folder) {
-    return take(source, folder);
+    Instant begin = Instant.now();
+    boolean isCurrent = source.isReady();
+    Backup backup = write(source.open(), folder, source.closing());
+    restores(isCurrent ? begin : backup.time());
+    return backup;
   }
 
   /** Writes a backup of everything that the replica has applied into a stream. */
-  public void write(CheckpointableStore store, OutputStream out) {
-    source.write(store, out);
-  }
-
-  static Backup take(BackupSource source, Path folder) {
-    return write(source.open(), folder, source.closing());
+  public void write(OutputStream out) {
+    source.write(out);
   }
 
   /** Writes a checkpoint into a folder, as {@link #take(Path)} does, and lets it go. */
   public static Backup write(CheckpointExport.Source checkpoint, Path folder, Cancellation cancel) {
-    try (checkpoint;
-        DirectoryLock lock = BackupFolder.lock(folder)) {
-      return BackupFolder.add(folder, checkpoint, cancel);
+    try (checkpoint) {
+      return new BackupWriter(checkpoint, folder, cancel).write();
     } catch (IOException e) {
       throw new KvException(
           "the backup was not written to " + folder + ": " + DiskError.reason(e), e);
@@ -67,13 +70,41 @@ public final class Backups implements AutoCloseable {
    *     something else
    */
   public ContinuousBackup keep(Path folder, Duration every) {
+    return keep(folder, every, this::restores);
+  }
+
+  /** The same; {@code whenKept} hears of each time whose state the folder restores. */
+  ContinuousBackup keep(Path folder, Duration every, Consumer<Instant> whenKept) {
     ArgumentChecks.notNull(folder, "folder");
     checkInterval(every);
-    BackupFolder.checkKind(folder, false);
-    ContinuousBackup kept = new ContinuousBackup(replica, source, folder, every, open::remove);
+    FolderOwner.checkKind(folder, false);
+    expect();
+    ContinuousBackup kept =
+        new ContinuousBackup(replica, source, folder, every, whenKept, open::remove);
     open.add(kept);
     kept.start();
     return kept;
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#backupAge}. */
+  public Optional<Duration> age() {
+    return Optional.ofNullable(restorable)
+        .or(() -> Optional.ofNullable(firstKept))
+        .map(time -> Duration.between(time, Instant.now()))
+        .map(age -> age.isNegative() ? Duration.ZERO : age);
+  }
+
+  /** From now on there is an age, even if no backup ever succeeds. */
+  synchronized void expect() {
+    if (firstKept == null) {
+      firstKept = Instant.now();
+    }
+  }
+
+  /** The state that the group had at this time can be restored. */
+  synchronized void restores(Instant time) {
+    Instant before = restorable;
+    restorable = before == null || time.isAfter(before) ? time : before;
   }
 
   /**

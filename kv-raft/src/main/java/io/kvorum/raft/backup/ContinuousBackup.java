@@ -1,29 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.backup;
 
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.HeldCheckpoint;
-import io.kvorum.fsm.wire.Commands;
-import io.kvorum.fsm.wire.Part;
 import io.kvorum.raft.parts.PartReaders;
 import io.kvorum.store.DirectoryLock;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * So the store can be restored to any moment. It continues where an earlier one has ended, if the
  * replica's log still reaches that far; otherwise it begins with a new backup of everything. After
  * an error, such as a full disk, it tries again every few seconds. The replica itself is not
- * disturbed.
+ * disturbed. A folder of another group is left as it is, and {@link #problem} says so.
  *
  * <p>Thread-safe.
  */
@@ -41,7 +40,8 @@ public final class ContinuousBackup implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ContinuousBackup.class);
 
-  private static final long FILE_BYTES = 64L << 20;
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration HUNG = Duration.ofMinutes(10);
   private static final long ROUND_MILLIS = 500;
   private static final long AGAIN_MILLIS = 5_000;
 
@@ -49,30 +49,34 @@ public final class ContinuousBackup implements AutoCloseable {
   private final BackupSource source;
   private final Path folder;
   private final RegularBackups regular;
+  private final Progress progress;
+  private final Consumer<Instant> whenKept;
   private final Consumer<ContinuousBackup> whenClosed;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread thread;
 
   private volatile LogPosition reached = LogPosition.NONE;
   private volatile @Nullable KvException problem;
+  private volatile boolean isAbandoned;
 
   // Of the thread.
   private @Nullable DirectoryLock lock;
-  private LogFile.@Nullable Writer file;
-  private Path parts = Path.of(""); // beside the file
+  private @Nullable KeptLog log;
   private @Nullable HeldCheckpoint held;
-  private LogPosition last = LogPosition.NONE;
 
   ContinuousBackup(
       String replica,
       BackupSource source,
       Path folder,
       Duration every,
+      Consumer<Instant> whenKept,
       Consumer<ContinuousBackup> whenClosed) {
     this.replica = replica;
     this.source = source;
     this.folder = folder;
     this.regular = new RegularBackups(replica, source, folder, every, this::isBrokenOff);
+    this.progress = new Progress(folder);
+    this.whenKept = whenKept;
     this.whenClosed = whenClosed;
     this.thread = new Thread(this::run, "kvorum-" + replica + "-backup");
     this.thread.setDaemon(true);
@@ -82,17 +86,32 @@ public final class ContinuousBackup implements AutoCloseable {
     thread.start();
   }
 
-  /** The last entry of the log that is durable in the folder. */
+  /**
+   * The last entry of the log that is durable in the folder; {@code NONE} if its files were lost.
+   */
   public LogPosition reached() {
     return reached;
   }
 
   /**
    * The reason why no commits are copied at the moment, or else why the last backup of everything
-   * has failed; empty while all is well.
+   * has failed. A disk that hangs for 15 seconds counts. Empty while all is well.
    */
   public Optional<KvException> problem() {
-    return Optional.ofNullable(problem).or(regular::problem);
+    return Optional.ofNullable(problem)
+        .or(progress::stall)
+        .or(regular::problem)
+        .or(regular.progress()::stall);
+  }
+
+  /** A reason to stop waiting for commits to be kept. */
+  Optional<KvException> commitsFailure() {
+    return Optional.ofNullable(problem).or(() -> progress.stall(HUNG));
+  }
+
+  /** A reason to stop waiting for the backup of everything that is due. */
+  Optional<KvException> backupFailure() {
+    return commitsFailure().or(regular::problem).or(() -> regular.progress().stall(HUNG));
   }
 
   /** Whether a backup of everything should be there by now, and is still missing. */
@@ -125,142 +144,163 @@ public final class ContinuousBackup implements AutoCloseable {
         letGo();
         pause = AGAIN_MILLIS;
       }
+      progress.pause();
       rest(pause);
     }
     try {
-      if (file != null) {
+      if (log != null) {
         follow(); // what was applied before the close
       }
     } catch (IOException | RuntimeException e) {
-      LOG.debug("{}: the last commits are not in {}", replica, folder, e);
+      tell(e);
     }
     regular.breakOff();
     letGo();
+    progress.pause();
   }
 
   private void follow() throws IOException {
-    LogFile.Writer current = file;
-    if (current == null) {
-      current = begin();
-    }
-    long applied = source.applied();
-    while (last.index() < applied) {
-      LogReplay.Entry entry = source.entry(last.index() + 1);
-      if (entry == null) {
+    KeptLog current = open();
+    Instant now = Instant.now();
+    boolean isCurrent = source.isReady();
+    Commit applied = source.applied();
+    while (current.last().index() < applied.position().index()) {
+      progress.step();
+      LogReplay.Entry entry = source.entry(current.last().index() + 1);
+      if (entry == null || !isKept(entry, current)) {
         LOG.warn(
-            "{}: the log behind entry {} is gone before it was kept in {}: a new backup of"
-                + " everything begins",
+            "{}: the entry after {}, or a large value of it, is gone before it was kept in {}: a new"
+                + " backup of everything begins",
             replica,
-            last.index(),
+            current.last(),
             folder);
-        current.close();
         current = beginAnew();
-        continue;
       }
-      if (current.bytes() >= FILE_BYTES) {
-        current.sync();
-        current.close();
-        current = open(LogFile.at(logs(folder), last), 0);
-      }
-      if (!keepParts(entry)) {
-        current.close();
-        current = beginAnew();
-        continue;
-      }
-      current.add(entry);
-      last = entry.position();
     }
-    if (last.isAfter(reached)) {
-      current.sync();
-      reached = last;
+    checkInPlace(current);
+    if (current.last().index() == applied.position().index()) {
+      current.commit(applied.timestamp(), HistoryName.of(source.lineage()));
     }
+    Commit end = current.run().end();
+    whenKept.accept(isCurrent ? now : Backup.time(end.timestamp()));
+    reached = end.position();
     HeldCheckpoint behind = held;
     if (behind != null) {
-      behind.reached(last.index());
+      behind.reached(end.position().index());
     }
     if (!isClosed()) {
       regular.follow();
     }
   }
 
-  /* False if a part that the entry refers to is not to be had any more. */
-  private boolean keepParts(LogReplay.Entry entry) throws IOException {
-    ByteString command = entry.command();
-    Set<Part> wanted = command == null ? Set.of() : new LinkedHashSet<>(Commands.parts(command));
-    if (!wanted.isEmpty()) {
-      try {
-        BackupParts.add(wanted, source::open, BackupParts.in(folder), parts, source.closing());
-      } catch (UnavailableException e) {
-        LOG.warn(
-            "{}: the bytes of a large value were deleted before they were kept in {}: a new backup"
-                + " of everything begins",
-            replica,
-            folder,
-            e);
-        return false;
-      }
+  private boolean isKept(LogReplay.Entry entry, KeptLog current) throws IOException {
+    try {
+      return current.add(entry, source::open, stepping(() -> isAbandoned));
+    } catch (UnavailableException e) {
+      return false; // the part may be one that the store no longer refers to
     }
-    return true;
+  }
+
+  private Cancellation stepping(Cancellation cancel) {
+    return () -> {
+      progress.step();
+      return cancel.isCancelled();
+    };
+  }
+
+  private void checkInPlace(KeptLog current) throws IOException {
+    if (!current.isInPlace()) {
+      reached = LogPosition.NONE;
+      throw new IOException("its files were deleted, cut or replaced");
+    }
+  }
+
+  /* When backups come or go, the folder is judged again: its base or its history may have changed. */
+  private KeptLog open() throws IOException {
+    progress.step();
+    KeptLog current = log;
+    if (current != null) {
+      checkInPlace(current);
+      if (!current.hasOtherBackups()) {
+        return current;
+      }
+      closeLog();
+    }
+    if (lock == null) {
+      DurableFiles.create(LogFile.directory(folder));
+      lock = DirectoryLock.take(LogFile.directory(folder));
+    }
+    if (held == null) {
+      held = source.hold(); // before it looks how far the log reaches
+    }
+    return begin();
   }
 
   /* Where the files end, if the log goes on there; else with a backup of everything. */
-  private LogFile.Writer begin() throws IOException {
-    Path logs = logs(folder);
-    if (lock == null) {
-      lock = BackupFolder.lock(logs);
+  private KeptLog begin() throws IOException {
+    RestorePlan plan = new RestorePlan(folder);
+    FolderOwner.checkHistory(plan, source.lineage(), source.applied());
+    Optional<KeptLog.Tip> tip = KeptLog.tip(plan);
+    if (tip.isPresent() && goesOnAt(tip.get())) {
+      regular.found(ageOfNewest(plan));
+      KeptLog resumed = KeptLog.resume(plan, tip.get());
+      log = resumed;
+      return resumed;
     }
-    held = source.hold(); // before it looks how far the log reaches
-    List<LogFile> files = LogFile.in(logs);
-    if (!files.isEmpty() && !BackupFolder.list(folder).isEmpty()) {
-      LogFile newest = files.get(files.size() - 1);
-      try {
-        LogFile.End end = newest.read(entry -> true);
-        if (source.holds(end.last())) {
-          last = end.last();
-          regular.found(ageOfNewest());
-          return open(newest, end.bytes());
-        }
-      } catch (StoreCorruptException e) {
-        LOG.warn("{}: a new backup of everything begins: {}", replica, e.getMessage());
-      }
+    LogPosition applied = source.applied().position();
+    if (Stream.concat(
+            tip.stream().map(found -> found.end().last()),
+            plan.runs().stream().map(run -> run.end().position()))
+        .anyMatch(end -> Positions.isBehind(applied, end))) {
+      throw new UnavailableException(
+          "replica " + replica + " has not caught up with the commits in " + folder + " yet", null);
     }
     return beginAnew();
   }
 
+  /* Positions alone do not prove one log: a group without an id, or a copied one, has the same. */
+  private boolean goesOnAt(KeptLog.Tip tip) throws IOException {
+    if (tip.lastCommand().isPresent()) {
+      LogReplay.Entry kept = tip.lastCommand().get();
+      if (source.holds(kept.position()) && !kept.equals(source.entry(kept.position().index()))) {
+        return false;
+      }
+    }
+    return source.holds(tip.end().last());
+  }
+
   /* A replica that starts again more often than that still gets its backups. */
-  private long ageOfNewest() throws IOException {
-    List<Backup> backups = BackupFolder.list(folder);
+  private static long ageOfNewest(RestorePlan plan) throws IOException {
+    List<BackupNote> backups = plan.backups();
     Path newest = backups.get(backups.size() - 1).path();
     long millis = System.currentTimeMillis() - Files.getLastModifiedTime(newest).toMillis();
     return TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis));
   }
 
-  private LogFile.Writer beginAnew() throws IOException {
+  private KeptLog beginAnew() throws IOException {
+    closeLog();
     regular.breakOff();
     HeldCheckpoint before = held;
     try (PartReaders.Reader reader = source.read()) { // before: what it refers to stays
+      progress.pause();
       held = source.checkpoint();
+      progress.step();
       if (before != null) {
         before.close();
       }
       // Held once more: the first hold stays, for the log behind it.
-      Backup backup = Backups.write(source.newest(), folder, this::isBrokenOff);
+      Backup backup = Backups.write(source.newest(), folder, stepping(this::isBrokenOff));
       regular.found(0);
-      last = backup.last().position();
-      return open(LogFile.at(logs(folder), last), 0);
+      KeptLog begun = KeptLog.begin(folder, BackupNote.read(backup.path()));
+      log = begun;
+      return begun;
     }
   }
 
-  private LogFile.Writer open(LogFile next, long end) throws IOException {
-    LogFile.Writer opened = new LogFile.Writer(next, end);
-    file = opened;
-    parts = BackupParts.directory(next);
-    return opened;
-  }
-
-  /** Where the log files of a folder of backups are. */
-  static Path logs(Path folder) {
-    return folder.resolve("log");
+  private void closeLog() throws IOException {
+    try (KeptLog open = log) {
+      log = null;
+    }
   }
 
   private void tell(Exception e) {
@@ -275,14 +315,14 @@ public final class ContinuousBackup implements AutoCloseable {
 
   private void letGo() {
     try (DirectoryLock folderLock = lock;
-        LogFile.Writer writer = file;
+        KeptLog writer = log;
         HeldCheckpoint checkpoint = held) {
       // Closed in turn.
     } catch (IOException | RuntimeException e) {
       LOG.debug("{}: closing {}", replica, folder, e);
     }
     lock = null;
-    file = null;
+    log = null;
     held = null;
   }
 
@@ -308,10 +348,11 @@ public final class ContinuousBackup implements AutoCloseable {
   public void close() {
     stop();
     try {
-      thread.join(TimeUnit.SECONDS.toMillis(30));
+      thread.join(CLOSE_TIMEOUT.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    isAbandoned = true;
     whenClosed.accept(this);
   }
 }

@@ -4,23 +4,24 @@ package io.kvorum.raft.backup;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.store.DurableFiles;
 import java.io.BufferedInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
@@ -33,148 +34,167 @@ import org.jspecify.annotations.Nullable;
  */
 record LogFile(Path path, LogPosition begin) {
 
-  private static final Pattern NAME = Pattern.compile("log-(\\d{1,19})_(-?\\d{1,19})");
-  private static final byte[] MAGIC = "KVLOG 1\n".getBytes(US_ASCII);
-  private static final int HEAD_BYTES = MAGIC.length + 2 * Long.BYTES + Integer.BYTES;
-  private static final int ENTRY_BYTES = Integer.BYTES + 2 * Long.BYTES;
+  static final int VERSION = 2;
+
+  private static final Pattern NAME = Pattern.compile("log-(\\d{1,18})_(-1|\\d{1,18})");
+  private static final int VERSION_AT = 6;
+  private static final int CRC_BYTES = Integer.BYTES;
+  private static final int HEAD_BYTES = 8 + 2 * Long.BYTES + CRC_BYTES;
+  private static final int START_BYTES = Integer.BYTES + 2 * Long.BYTES;
   private static final int MOST_COMMAND_BYTES = 1 << 30;
 
+  /** Where the log files of a folder of backups are. */
+  static Path directory(Path folder) {
+    return folder.resolve("log");
+  }
+
   static LogFile at(Path folder, LogPosition begin) {
-    String name = "log-" + begin.term() + "_" + begin.index();
-    return new LogFile(folder.resolve(name), begin);
+    return new LogFile(
+        directory(folder).resolve("log-" + begin.term() + "_" + begin.index()), begin);
   }
 
-  /** All log files of a folder, in the order of their positions. */
+  /** All log files of a folder of backups, the oldest first. */
   static List<LogFile> in(Path folder) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
-      return files
-          .map(LogFile::of)
-          .flatMap(Stream::ofNullable)
-          .sorted(Comparator.comparing(LogFile::begin))
-          .toList();
+    List<LogFile> files = new ArrayList<>();
+    for (Path file : DurableFiles.list(directory(folder))) {
+      Matcher name = NAME.matcher(file.getFileName().toString());
+      if (name.matches()) {
+        long term = Long.parseLong(name.group(1));
+        files.add(new LogFile(file, new LogPosition(term, Long.parseLong(name.group(2)))));
+      }
     }
+    files.sort(Comparator.comparing(LogFile::begin, Positions.ORDER));
+    return files;
   }
 
-  private static @Nullable LogFile of(Path file) {
-    Matcher name = NAME.matcher(file.getFileName().toString());
-    if (!name.matches()) {
-      return null;
-    }
-    long term = Long.parseLong(name.group(1));
-    return new LogFile(file, new LogPosition(term, Long.parseLong(name.group(2))));
-  }
-
-  /** Takes an entry; false ends the reading. */
+  /** Takes an entry; false ends the reading before it. */
   interface Visitor {
-    boolean visit(LogReplay.Entry entry);
+    boolean visit(LogFile file, LogReplay.Entry entry) throws IOException;
   }
 
   /**
-   * What was read.
+   * Where the reading has ended.
    *
-   * @param last the last whole entry
-   * @param bytes where it ends in the file
-   * @param isTorn whether part of another one follows
+   * @param version 0 if the head is cut or damaged
+   * @param last the last entry that was taken
+   * @param bytes where that ends in the file
+   * @param isDamaged whether changed bytes follow; the beginning of a sound entry is no damage
    */
-  record End(LogPosition last, long bytes, boolean isTorn) {}
+  record End(int version, LogPosition last, long bytes, boolean isDamaged) {}
 
-  /**
-   * Reads the entries in order.
-   *
-   * @throws StoreCorruptException if bytes of it were changed
-   */
+  /** Reads the entries in order, as far as they verify. */
   End read(Visitor visitor) throws IOException {
-    long length = Files.size(path);
     try (InputStream in = new BufferedInputStream(Files.newInputStream(path), 1 << 16)) {
-      if (length < HEAD_BYTES) {
-        return new End(begin, 0, true);
+      byte[] head = in.readNBytes(HEAD_BYTES);
+      if (head.length < HEAD_BYTES) {
+        return new End(0, begin, 0, false);
       }
-      if (!ByteBuffer.wrap(in.readNBytes(HEAD_BYTES)).equals(head(begin))) {
-        throw damaged("it does not begin as such a file does, or has another one's name", 0);
+      int version = head[VERSION_AT] - '0';
+      if (version < 1 || version > 9 || !ByteBuffer.wrap(head).equals(head(version))) {
+        return new End(0, begin, 0, true);
+      } else if (version > VERSION) {
+        throw NoteFile.laterFormat(path);
       }
-      LogPosition last = begin;
-      long at = HEAD_BYTES;
-      while (at < length) {
-        long left = length - at;
-        byte[] start = in.readNBytes(ENTRY_BYTES);
-        if (start.length < ENTRY_BYTES) {
-          return new End(last, at, true);
-        }
-        int bytes = ByteBuffer.wrap(start).getInt();
-        if (bytes < -1 || bytes > MOST_COMMAND_BYTES) {
-          throw damaged("an entry does not verify", at);
-        }
-        int rest = Math.max(bytes, 0) + Integer.BYTES;
-        if (ENTRY_BYTES + rest > left) {
-          return new End(last, at, true);
-        }
-        byte[] command = in.readNBytes(rest - Integer.BYTES);
-        byte[] crc = in.readNBytes(Integer.BYTES);
-        if (crc.length < Integer.BYTES) {
-          throw new EOFException(path + " became shorter while it was read");
-        }
-        if (ByteBuffer.wrap(crc).getInt() != crc(start, ByteBuffer.wrap(command))) {
-          throw damaged("an entry does not verify", at);
-        }
-        LogReplay.Entry entry = entry(start, bytes < 0 ? null : command);
-        if (entry.position().index() != last.index() + 1) {
-          throw damaged("entry " + entry.position() + " follows " + last, at);
-        }
-        if (!visitor.visit(entry)) {
-          return new End(last, at, false);
-        }
-        last = entry.position();
-        at += ENTRY_BYTES + rest;
-      }
-      return new End(last, at, false);
+      return entries(in, version, visitor);
     }
   }
 
-  private static LogReplay.Entry entry(byte[] start, byte @Nullable [] command) {
-    ByteBuffer numbers = ByteBuffer.wrap(start, Integer.BYTES, 2 * Long.BYTES);
-    LogPosition position = new LogPosition(numbers.getLong(), numbers.getLong());
-    return new LogReplay.Entry(
-        position, command == null ? null : UnsafeByteOperations.unsafeWrap(command));
+  private End entries(InputStream in, int version, Visitor visitor) throws IOException {
+    int startBytes = version == 1 ? START_BYTES : START_BYTES + CRC_BYTES;
+    LogPosition last = begin;
+    long at = HEAD_BYTES;
+    while (true) {
+      byte[] start = in.readNBytes(startBytes);
+      if (start.length < startBytes) {
+        return new End(version, last, at, false);
+      }
+      ByteBuffer numbers = ByteBuffer.wrap(start);
+      int length = numbers.getInt();
+      long term = numbers.getLong();
+      long index = numbers.getLong();
+      if ((version > 1 && numbers.getInt() != crc(ByteBuffer.wrap(start, 0, START_BYTES)))
+          || length < -1
+          || length > MOST_COMMAND_BYTES
+          || term < last.term()
+          || index != last.index() + 1) {
+        return new End(version, last, at, true);
+      }
+      int bytes = Math.max(length, 0);
+      byte[] rest = in.readNBytes(bytes + CRC_BYTES);
+      if (rest.length < bytes + CRC_BYTES) {
+        return new End(version, last, at, version == 1 && hasFlippedLength(start, length, rest));
+      } else if (!verifies(start, rest, bytes)) {
+        return new End(version, last, at, true);
+      }
+      LogPosition position = new LogPosition(term, index);
+      ByteString command = length < 0 ? null : UnsafeByteOperations.unsafeWrap(rest, 0, bytes);
+      if (!visitor.visit(this, new LogReplay.Entry(position, command))) {
+        return new End(version, last, at, false);
+      }
+      last = position;
+      at += start.length + rest.length;
+    }
   }
 
-  private StoreCorruptException damaged(String what, long offset) {
-    return new StoreCorruptException(
-        "the log file " + path + " of the backup is damaged at offset " + offset + ": " + what,
-        null);
+  /* Version 1 has no checksum of the length alone, so a longer one looks like a torn end. */
+  private static boolean hasFlippedLength(byte[] start, int length, byte[] rest) {
+    for (int bit = 0; bit < Integer.SIZE; bit++) {
+      int other = length ^ (1 << bit);
+      if (other >= 0
+          && other <= rest.length - CRC_BYTES
+          && verifies(ByteBuffer.wrap(start.clone()).putInt(other).array(), rest, other)) {
+        return true;
+      }
+    }
+    return false;
   }
 
-  private static ByteBuffer head(LogPosition begin) {
+  private static boolean verifies(byte[] start, byte[] rest, int bytes) {
+    return ByteBuffer.wrap(rest).getInt(bytes)
+        == crc(ByteBuffer.wrap(start, 0, START_BYTES), ByteBuffer.wrap(rest, 0, bytes));
+  }
+
+  private ByteBuffer head(int version) {
     ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
-    head.put(MAGIC).putLong(begin.term()).putLong(begin.index());
-    return head.putInt(crc(head.array(), ByteBuffer.allocate(0), head.position())).flip();
+    head.put(("KVLOG " + version + "\n").getBytes(US_ASCII));
+    head.putLong(begin.term()).putLong(begin.index());
+    return head.putInt(crc(head.duplicate().flip())).flip();
   }
 
-  private static int crc(byte[] start, ByteBuffer command) {
-    return crc(start, command, start.length);
-  }
-
-  private static int crc(byte[] start, ByteBuffer command, int startLength) {
+  private static int crc(ByteBuffer... parts) {
     CRC32C crc = new CRC32C();
-    crc.update(start, 0, startLength);
-    crc.update(command);
+    for (ByteBuffer part : parts) {
+      crc.update(part);
+    }
     return (int) crc.getValue();
+  }
+
+  /** Begins the file, durably on return. It replaces only a file without a whole entry. */
+  Writer create() throws IOException {
+    if (Files.exists(path) && !read((file, entry) -> true).last().equals(begin)) {
+      throw new IOException(path + " holds other commits, and is not overwritten");
+    }
+    DurableFiles.write(path, head(VERSION));
+    DurableFiles.sync(path.resolveSibling("."));
+    return new Writer(this, HEAD_BYTES);
   }
 
   /** Appends entries. One thread. */
   static final class Writer implements AutoCloseable {
 
+    private final LogFile file;
+    private final @Nullable Object identity;
     private final FileChannel channel;
     private long bytes;
 
-    /** Goes on behind the last whole entry, and cuts off what follows; begins a new file. */
+    /** Goes on behind the last whole entry, which ends at this offset, and cuts off the rest. */
     Writer(LogFile file, long end) throws IOException {
-      channel = FileChannel.open(file.path(), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      this.file = file;
+      this.identity = Files.readAttributes(file.path(), BasicFileAttributes.class).fileKey();
+      this.bytes = end;
+      this.channel = FileChannel.open(file.path(), StandardOpenOption.WRITE);
       try {
         channel.truncate(end).position(end);
-        bytes = end;
-        if (end == 0) {
-          write(head(file.begin()));
-        }
       } catch (IOException | RuntimeException e) {
         channel.close();
         throw e;
@@ -183,25 +203,36 @@ record LogFile(Path path, LogPosition begin) {
 
     void add(LogReplay.Entry entry) throws IOException {
       ByteString command = entry.command();
-      ByteBuffer start = ByteBuffer.allocate(ENTRY_BYTES);
-      start.putInt(command == null ? -1 : command.size());
-      start.putLong(entry.position().term()).putLong(entry.position().index());
       ByteBuffer content =
           command == null ? ByteBuffer.allocate(0) : command.asReadOnlyByteBuffer();
-      ByteBuffer crc = ByteBuffer.allocate(Integer.BYTES);
-      crc.putInt(crc(start.array(), content.duplicate())).flip();
-      write(start.flip(), content, crc);
+      ByteBuffer start = ByteBuffer.allocate(START_BYTES + CRC_BYTES);
+      start.putInt(command == null ? -1 : command.size());
+      start.putLong(entry.position().term()).putLong(entry.position().index());
+      ByteBuffer crc = ByteBuffer.allocate(CRC_BYTES);
+      crc.putInt(crc(start.duplicate().flip(), content.duplicate())).flip();
+      start.putInt(crc(start.duplicate().flip())).flip();
+      while (crc.hasRemaining()) {
+        bytes += channel.write(new ByteBuffer[] {start, content, crc});
+      }
     }
 
-    private void write(ByteBuffer... parts) throws IOException {
-      for (ByteBuffer last = parts[parts.length - 1]; last.hasRemaining(); ) {
-        bytes += channel.write(parts);
-      }
+    LogFile file() {
+      return file;
     }
 
     /** The length of the file. */
     long bytes() {
       return bytes;
+    }
+
+    /** Whether the path still leads to the file that is written, with all of its bytes. */
+    boolean isInPlace() throws IOException {
+      try {
+        BasicFileAttributes now = Files.readAttributes(file.path(), BasicFileAttributes.class);
+        return Objects.equals(now.fileKey(), identity) && now.size() == bytes;
+      } catch (NoSuchFileException e) {
+        return false;
+      }
     }
 
     /** Makes durable what was added. */
@@ -210,12 +241,8 @@ record LogFile(Path path, LogPosition begin) {
     }
 
     @Override
-    public void close() {
-      try {
-        channel.close();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+    public void close() throws IOException {
+      channel.close();
     }
   }
 }

@@ -4,6 +4,7 @@ package io.kvorum.raft.backup;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,6 +31,7 @@ final class RegularBackups {
   private final Path folder;
   private final long everyNanos;
   private final Cancellation cancel;
+  private final Progress progress;
 
   private volatile long lastNanos;
   private volatile long failedNanos;
@@ -46,6 +48,7 @@ final class RegularBackups {
     this.folder = folder;
     this.everyNanos = every.toNanos();
     this.cancel = cancel;
+    this.progress = new Progress(folder);
   }
 
   /** The newest one in the folder was written so long ago. */
@@ -64,6 +67,10 @@ final class RegularBackups {
     return Optional.ofNullable(problem);
   }
 
+  Progress progress() {
+    return progress;
+  }
+
   /** Begins one if it is due, unless one is being written. */
   void follow() {
     boolean isWriting = writer != null && writer.isAlive();
@@ -78,17 +85,22 @@ final class RegularBackups {
 
   private void write() {
     try {
-      Backup unused = Backups.write(source.open(), folder, this::isCancelled);
+      CheckpointExport.Source checkpoint = source.open();
+      progress.step();
+      Backup unused = Backups.write(checkpoint, folder, this::isCancelled);
       lastNanos = System.nanoTime();
       problem = null;
     } catch (RuntimeException e) {
       if (!isCancelled()) {
         tell(e);
       }
+    } finally {
+      progress.pause();
     }
   }
 
   private boolean isCancelled() {
+    progress.step();
     return isBrokenOff || cancel.isCancelled();
   }
 

@@ -6,11 +6,11 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.SnapshotFormatException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.PartReads;
 import io.kvorum.fsm.wire.Part;
 import io.kvorum.raft.parts.PartStore;
@@ -20,25 +20,21 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Fills an empty store from a backup, and a directory with the parts that the store refers to. */
 public final class Restore {
 
-  private final CheckpointableStore store;
-  private final Path folder;
-  private final long upTo;
-  private final boolean isWhole;
+  private static final Logger LOG = LoggerFactory.getLogger(Restore.class);
 
-  private Restore(CheckpointableStore store, Path folder, long upTo, boolean isWhole) {
-    this.store = store;
-    this.folder = folder;
-    this.upTo = upTo;
-    this.isWhole = isWhole;
-  }
+  private Restore() {}
 
   /**
    * Fills the store.
@@ -53,20 +49,20 @@ public final class Restore {
    *     before the wanted one are not in the folder
    */
   public static Commit fill(CheckpointableStore store, PartStore parts, Path source, long upTo) {
-    boolean isFolder = Files.isDirectory(source) && !BackupFolder.isBackup(source);
+    boolean isFolder = Files.isDirectory(source) && !BackupNote.isBackup(source);
     if (!isFolder && upTo != MvccStore.LATEST) {
       throw new InvalidArgumentException(
           source + " is a single backup, of one moment; name the folder to choose another moment");
     }
     if (isFolder) {
-      new Restore(store, source, upTo, false).run();
+      fromFolder(store, parts, source, upTo, false);
     } else if (Files.isDirectory(source)) {
-      store.installCheckpoint(BackupFolder.verified(source));
+      BackupNote backup = BackupNote.read(source);
+      backup.verifyStore();
+      store.installCheckpoint(backup.database());
+      fillParts(store, parts, source, backup);
     } else {
       stream(store, parts, source);
-    }
-    if (Files.isDirectory(source)) {
-      fill(store, parts, source, isFolder);
     }
     return new Commit(store.lastCommitTs(), store.appliedPosition());
   }
@@ -80,23 +76,91 @@ public final class Restore {
    */
   public static Commit fillOneOfAll(
       CheckpointableStore store, PartStore parts, Path source, long moment) {
-    new Restore(store, source, moment, true).run();
-    fill(store, parts, source, true);
+    fromFolder(store, parts, source, moment, true);
     return new Commit(store.lastCommitTs(), store.appliedPosition());
   }
 
-  private static void fill(
-      CheckpointableStore store, PartStore parts, Path source, boolean isFolder) {
+  private static void fromFolder(
+      CheckpointableStore store, PartStore parts, Path folder, long upTo, boolean isOfAll) {
+    try {
+      RestorePlan plan = new RestorePlan(folder);
+      BackupNote base = plan.base(upTo, BackupNote::verifyStore).orElseThrow(() -> noBase(plan));
+      store.installCheckpoint(base.database());
+      RestorePlan.Walk walk;
+      try (LogReplay replay = new LogReplay(store, upTo)) {
+        walk = plan.walk(base, (file, entry) -> replay.add(entry));
+        replay.finish();
+      }
+      if (!walk.isStopped() && store.lastCommitTs() != upTo) {
+        Optional<String> missing =
+            isOfAll ? Optional.of(beforeMoment(walk, upTo)) : gapBefore(walk, upTo);
+        if (missing.isPresent()) {
+          throw refusal(plan, missing.get());
+        }
+      }
+      fillParts(store, parts, folder, base);
+      plan.damaged().values().forEach(damage -> LOG.warn("restored in spite of this: {}", damage));
+    } catch (IOException e) {
+      throw BackupFolder.unreadable(folder, e);
+    }
+  }
+
+  private static String beforeMoment(RestorePlan.Walk walk, long moment) {
+    return walk.damage().orElse(walk.ends())
+        + "; the moment of all groups is "
+        + Backup.describe(moment);
+  }
+
+  /* The end of a span restores by its timestamp, and by its time: the last tick of a millisecond. */
+  private static Optional<String> gapBefore(RestorePlan.Walk walk, long upTo) {
+    long end = walk.end().timestamp();
+    boolean isInSpan = upTo <= end || upTo == LogTime.ofMillis(LogTime.millisOf(end) + 1) - 1;
+    return isInSpan ? Optional.empty() : walk.gap();
+  }
+
+  private static RuntimeException noBase(RestorePlan plan) {
+    if (!plan.damaged().isEmpty()) {
+      return refusal(plan, "no sound backup in " + plan.folder() + " is old enough");
+    } else if (plan.backups().isEmpty()) {
+      return new InvalidArgumentException("there is no backup in " + plan.folder());
+    }
+    return new InvalidArgumentException(
+        "the oldest backup in "
+            + plan.folder()
+            + " is of "
+            + plan.backups().get(0).backup().time()
+            + "; an earlier moment cannot be restored");
+  }
+
+  private static StoreCorruptException refusal(RestorePlan plan, String why) {
+    List<String> reasons = new ArrayList<>(plan.damaged().values());
+    reasons.add(why);
+    return new StoreCorruptException(
+        String.join("; ", reasons) + ". kv check prints the times that can be restored", null);
+  }
+
+  private static void fillParts(
+      CheckpointableStore store, PartStore parts, Path source, BackupNote base) {
     Set<Part> wanted = new LinkedHashSet<>();
     long unused = PartReads.visit(store, wanted::add);
+    Set<Part> lost = new HashSet<>();
     try {
-      List<Path> directories =
-          isFolder ? BackupParts.in(source) : List.of(BackupParts.directory(source));
+      List<Path> directories = BackupParts.in(source);
       for (Part part : wanted) {
-        parts.store(part, ByteBuffer.wrap(BackupParts.read(part, directories)));
+        Optional<byte[]> content = BackupParts.find(part, directories);
+        if (content.isPresent()) {
+          parts.store(part, ByteBuffer.wrap(content.get()));
+        } else if (base.lostParts().contains(part.sha256())) {
+          lost.add(part);
+        } else {
+          throw BackupParts.missing(part, directories);
+        }
       }
     } catch (IOException e) {
       throw BackupFolder.unreadable(source, e);
+    }
+    if (!lost.isEmpty()) {
+      LOG.warn("the restored store {}", BackupParts.lacking(PartReads.keys(store, lost)));
     }
   }
 
@@ -108,128 +172,6 @@ public final class Restore {
           "the backup " + file + " is refused: " + e.getMessage() + "; use another one", e);
     } catch (IOException e) {
       throw new KvException("the backup cannot be read: " + DiskError.reason(e), e);
-    }
-  }
-
-  private void run() {
-    List<Backup> backups = BackupFolder.list(folder);
-    if (backups.isEmpty()) {
-      throw new InvalidArgumentException("there is no backup in " + folder);
-    }
-    Backup base = null;
-    for (Backup each : backups) {
-      base = each.last().timestamp() <= upTo ? each : base;
-    }
-    if (base == null) {
-      throw new InvalidArgumentException(
-          "the oldest backup in "
-              + folder
-              + " is of "
-              + backups.get(0).time()
-              + "; an earlier moment cannot be restored");
-    }
-    store.installCheckpoint(BackupFolder.verified(base.path()));
-    try {
-      replay(base, backups);
-    } catch (IOException e) {
-      throw BackupFolder.unreadable(folder, e);
-    }
-  }
-
-  private void replay(Backup base, List<Backup> backups) throws IOException {
-    Path logs = ContinuousBackup.logs(folder);
-    List<LogFile> files = Files.isDirectory(logs) ? LogFile.in(logs) : List.of();
-    boolean[] isReached = {false};
-    LogFile file = fileWith(files, base.last().position());
-    Path last = base.path();
-    try (LogReplay replay = new LogReplay(store, upTo)) {
-      while (file != null && !isReached[0]) {
-        last = file.path();
-        LogFile.End unused =
-            file.read(
-                entry -> {
-                  if (entry.position().index() <= replay.position().index()) {
-                    return isBefore(entry.position(), replay.position());
-                  }
-                  isReached[0] = !replay.add(entry);
-                  return !isReached[0];
-                });
-        file = next(files, file, replay.position());
-      }
-      replay.finish();
-    }
-    if (!isReached[0] && store.lastCommitTs() != upTo) {
-      checkEnd(last, files, backups);
-      checkMoment(last);
-    }
-  }
-
-  /* The last one that begins at or before the position. */
-  private static @Nullable LogFile fileWith(List<LogFile> files, LogPosition position) {
-    LogFile found = null;
-    for (LogFile file : files) {
-      found = isBefore(file.begin(), position) ? file : found;
-    }
-    return found;
-  }
-
-  /*
-   * Or the same. Both numbers rise along a log. A folder may hold the log of an old group beside that of
-   * the one that was restored from it, whose terms are higher: neither lies before the other.
-   */
-  private static boolean isBefore(LogPosition one, LogPosition other) {
-    return one.index() <= other.index() && one.term() <= other.term();
-  }
-
-  private static @Nullable LogFile next(List<LogFile> files, LogFile file, LogPosition end) {
-    for (LogFile each : files) {
-      if (each.begin().equals(end) && !each.equals(file)) {
-        return each;
-      }
-    }
-    return null;
-  }
-
-  private static boolean isLater(LogPosition one, LogPosition end) {
-    return !one.equals(end) && isBefore(end, one);
-  }
-
-  private void checkMoment(Path last) {
-    if (isWhole) {
-      throw new StoreCorruptException(
-          last
-              + " ends at "
-              + Backup.time(store.lastCommitTs())
-              + ", before "
-              + Backup.time(upTo)
-              + ", the moment of all groups that is restored: its end was cut off or lost. Choose an"
-              + " earlier moment",
-          null);
-    }
-  }
-
-  /* The end of a log is the newest state only if nothing is known to come later. */
-  private void checkEnd(Path last, List<LogFile> files, List<Backup> backups) {
-    LogPosition end = store.appliedPosition();
-    Path later = null;
-    for (LogFile file : files) {
-      later = later == null && isLater(file.begin(), end) ? file.path() : later;
-    }
-    for (Backup backup : backups) {
-      later = later == null && isLater(backup.last().position(), end) ? backup.path() : later;
-    }
-    if (later != null) {
-      throw new StoreCorruptException(
-          last
-              + " ends at "
-              + Backup.time(store.lastCommitTs())
-              + " (commit "
-              + store.lastCommitTs()
-              + "), and "
-              + later
-              + " begins later: the commits in between are not in the backups. Choose a time up to"
-              + " the end of the first, or from the beginning of the second on",
-          null);
     }
   }
 }

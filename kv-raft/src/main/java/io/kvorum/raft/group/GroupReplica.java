@@ -229,7 +229,9 @@ public final class GroupReplica {
         new BackupSource(
             state.machine(),
             server.log(),
-            () -> state.applied().applied().index(),
+            state.store(),
+            state.applied()::last,
+            () -> health.ready().isYes(),
             serving::isClosing,
             partSource,
             host.parts().readers());

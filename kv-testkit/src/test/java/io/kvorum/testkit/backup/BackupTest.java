@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.backup;
 
+import static io.kvorum.testkit.backup.Folders.flip;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,7 +16,6 @@ import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -153,15 +153,6 @@ class BackupTest {
   private static List<Path> tables(Path backup) throws IOException {
     try (Stream<Path> files = Files.walk(backup)) {
       return new ArrayList<>(files.filter(file -> file.toString().endsWith(".sst")).toList());
-    }
-  }
-
-  private static void flip(Path file, long at) throws IOException {
-    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-      bytes.seek(at);
-      int old = bytes.read();
-      bytes.seek(at);
-      bytes.write(old ^ 1);
     }
   }
 }

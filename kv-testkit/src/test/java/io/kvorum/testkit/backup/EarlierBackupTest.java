@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.backup;
 
+import static io.kvorum.testkit.backup.Folders.copy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +12,8 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.backup.Restore;
 import io.kvorum.raft.parts.PartStore;
@@ -27,7 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +66,34 @@ class EarlierBackupTest {
     }
     assertThat(numberIn(made.resolve("stream"), MvccStore.LATEST))
         .isEqualTo(String.valueOf(WRITES - 1));
+  }
+
+  @Test
+  @Tag("slow")
+  void aFolderOfVersionOneIsContinuedByItsOwnGroupAlone() throws IOException {
+    Path backups = folder.resolve("backups");
+    try (FileSystem zip = FileSystems.newFileSystem(GOLDEN)) {
+      copy(zip.getPath("/backups"), backups);
+    }
+    Path log = Folders.find(backups, Folders.LOG).get(0);
+    Folders.flip(log, 28); // the first entry seems to reach beyond the end
+    assertThat(BackupFolder.verify(backups).problems())
+        .anyMatch(text -> text.contains("offset 28"));
+    Folders.flip(log, 28);
+    BackupReport.Span old = BackupFolder.verify(backups).spans().get(0);
+
+    try (KvNode empty = Folders.start(KvNode.builder().dataDir(folder.resolve("empty")))) {
+      Folders.assertRefused(empty, backups, "another group");
+    }
+    KvNode.Builder builder = KvNode.builder().dataDir(folder.resolve("new"));
+    builder.restore(backups, old.first());
+    try (KvNode node = Folders.start(builder);
+        ContinuousBackup kept = Folders.keep(node, backups)) {
+      Folders.put(node, "new");
+    }
+    assertThat(BackupFolder.verify(backups).problems()).isEmpty();
+    assertThat(numberIn(backups, MvccStore.LATEST)).isEqualTo("new");
+    assertThat(numberIn(backups, old.last())).isEqualTo(String.valueOf(WRITES - 1));
   }
 
   private String numberIn(Path source, long upTo) throws IOException {
@@ -106,19 +137,6 @@ class EarlierBackupTest {
     URI zip = URI.create("jar:" + GOLDEN.toAbsolutePath().toUri());
     try (FileSystem target = FileSystems.newFileSystem(zip, Map.of("create", "true"))) {
       copy(made, target.getPath("/"));
-    }
-  }
-
-  private static void copy(Path from, Path to) throws IOException {
-    try (Stream<Path> files = Files.walk(from)) {
-      for (Path file : files.toList()) {
-        Path target = to.resolve(from.relativize(file).toString());
-        if (Files.isDirectory(file)) {
-          Files.createDirectories(target);
-        } else {
-          Path unused = Files.copy(file, target);
-        }
-      }
     }
   }
 }

@@ -19,6 +19,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;
@@ -249,6 +250,9 @@ class GroupsBackupTest {
     assertThatThrownBy(() -> builder.restore(backups))
         .isInstanceOf(StoreCorruptException.class)
         .hasMessageContaining(logs.toString());
+    BackupReport report = BackupFolder.verify(backups);
+    assertThat(report.isSound()).isFalse();
+    assertThat(report.spans()).extracting(BackupReport.Span::to).containsExactly(whole);
     assertThat(builder.restore(backups, whole).timestamp()).isPositive();
   }
 
@@ -348,6 +352,35 @@ class GroupsBackupTest {
       assertThatThrownBy(() -> node.keepBackups(backups, Duration.ofDays(1)))
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining("all groups");
+    }
+  }
+
+  @Test
+  void theCloseOfANodeNotesAMomentAndPruningKeepsIt() throws IOException {
+    try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
+      KvNode node = open(cluster);
+      String unused = node.groups().add("apart", cluster.group()).awaitLeader(PATIENCE);
+      GroupsBackup kept = node.groups().keepBackups(backups, Duration.ofDays(1));
+      await().atMost(Folders.PATIENCE).until(() -> kept.reached().isPresent());
+      node.groups().sharded().put(account(1), bytes(String.valueOf(EACH)));
+      node.groups().get("b").backup(backups.resolve("groups/b"));
+      node.kv().put(bytes("backups"), bytes("last"));
+      assertThat(node.groups().get("b").backupAge()).isPresent();
+    }
+    BackupReport before = BackupFolder.verify(backups);
+    assertThat(before.problems()).isEmpty();
+    assertThat(before.warnings()).singleElement().asString().endsWith("without routes: apart");
+    assertThat(BackupFolder.prune(backups, 1, Duration.ofHours(1))).isEmpty();
+    assertThat(BackupFolder.prune(backups, 1, Duration.ZERO)).hasSize(1);
+
+    BackupReport after = BackupFolder.verify(backups);
+    assertThat(after.problems()).isEmpty();
+    assertThat(after.spans().get(0).first()).isGreaterThan(before.spans().get(0).first());
+    assertServes(restored(0, after.spans().get(0).to()), "last");
+
+    try (LocalCluster empty = LocalCluster.start(folder.resolve("empty"), 1)) {
+      KvNode node = open(empty);
+      assertThatThrownBy(() -> node.groups().backup(backups)).hasMessageContaining("another group");
     }
   }
 

@@ -170,6 +170,7 @@ class PointInTimeTest {
     try (KvNode node = KvNode.open(folder.resolve("data"));
         ContinuousBackup kept = node.keepBackups(backups, SELDOM)) {
       node.awaitLeader(Duration.ofSeconds(30));
+      await().atMost(Duration.ofSeconds(60)).until(() -> kept.reached().index() >= 0);
       write(node.kv(), 20);
       awaitKept(node, kept);
     }
@@ -187,7 +188,10 @@ class PointInTimeTest {
         .hasMessageContaining(log.getFileName().toString());
 
     Files.write(log, java.util.Arrays.copyOf(whole, whole.length / 2));
-    long cut = builder.restore(backups).timestamp(); // as far as its writer came
+    assertThatThrownBy(() -> builder.restore(backups))
+        .isInstanceOf(StoreCorruptException.class)
+        .hasMessageContaining(log.getFileName().toString());
+    long cut = BackupFolder.verify(backups).spans().get(0).last();
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
       node.awaitLeader(Duration.ofSeconds(30));
       write(node.kv(), 20);

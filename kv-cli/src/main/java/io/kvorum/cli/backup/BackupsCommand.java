@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.backup;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.backup.BackupFolder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code kv backups}: lists and prunes a folder of backups. */
+@Command(
+    name = "backups",
+    mixinStandardHelpOptions = true,
+    description = "Lists or prunes a folder of backups.")
+public final class BackupsCommand {
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Command(
+      name = "list",
+      mixinStandardHelpOptions = true,
+      description = "Prints the backups of a folder, the oldest first.",
+      footer = {"", "kv check verifies them, and prints the spans of time that can be restored."})
+  void list(
+      @Parameters(paramLabel = "FOLDER", description = "the folder of backups") Path folder,
+      @Option(names = "--json", description = "print a line of JSON for each") boolean json) {
+    if (!BackupFolder.holdsBackups(folder)) {
+      throw new InvalidInputException("there is no backup in " + folder);
+    }
+    Terminal terminal = Terminal.of(spec);
+    BackupFolder.list(folder).forEach(backup -> terminal.print(BackupCommand.line(backup, json)));
+  }
+
+  @Command(
+      name = "prune",
+      mixinStandardHelpOptions = true,
+      description = "Deletes old backups, and the kept commits that only they need.",
+      footer = {
+        "",
+        "A backup stays if either option keeps it. The newest sound one always stays.",
+        "Exit code: 0 done, 1 it failed, 2 the options cannot be used."
+      })
+  void prune(
+      @Parameters(paramLabel = "FOLDER", description = "the folder of backups") Path folder,
+      @Option(names = "--keep", paramLabel = "N", description = "keep the newest N of each group")
+          @Nullable Integer keep,
+      @Option(
+              names = "--older-than",
+              paramLabel = "AGE",
+              description = "keep each moment up to this age, such as 30d, 12h or 90min")
+          @Nullable String olderThan) {
+    if (keep == null && olderThan == null) {
+      throw new InvalidInputException("name --keep, --older-than, or both");
+    }
+    Duration age = olderThan == null ? Duration.ZERO : Times.age(olderThan);
+    Terminal terminal = Terminal.of(spec);
+    try {
+      List<Path> deleted = BackupFolder.prune(folder, keep == null ? 1 : keep, age);
+      deleted.forEach(backup -> terminal.print("deleted " + backup));
+      terminal.print(deleted.size() + " deleted, " + BackupFolder.list(folder).size() + " kept");
+    } catch (InvalidArgumentException e) {
+      throw new InvalidInputException(String.valueOf(e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.backup;
+
+import io.kvorum.store.check.StoreCheck;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The result of {@link BackupFolder#verify}. Immutable. */
+public final class BackupReport {
+
+  private final Map<Path, StoreCheck.Report> results;
+  private final List<Span> spans;
+  private final List<String> warnings;
+
+  BackupReport(Map<Path, StoreCheck.Report> results, List<Span> spans, List<String> warnings) {
+    this.results = Collections.unmodifiableMap(new LinkedHashMap<>(results));
+    this.spans = List.copyOf(spans);
+    this.warnings = List.copyOf(warnings);
+  }
+
+  /** Whether no damage was found. The newest state and all {@link #spans} then restore. */
+  public boolean isSound() {
+    return problems().isEmpty();
+  }
+
+  /** Each damage, with the name of its file. */
+  public List<String> problems() {
+    return results.values().stream().flatMap(result -> result.problems().stream()).toList();
+  }
+
+  /** The result for each backup, and for each folder or file with a problem. */
+  public Map<Path, StoreCheck.Report> results() {
+    return results;
+  }
+
+  /**
+   * The spans of time that restore in spite of any damage, the oldest first. In a folder of all
+   * groups they are made of its moments.
+   */
+  public List<Span> spans() {
+    return spans;
+  }
+
+  /** The data that was left out when the backups were taken. */
+  public List<String> warnings() {
+    return warnings;
+  }
+
+  /** A span of commit timestamps, both ends included. */
+  public record Span(long first, long last) {
+
+    /** The time of the first commit, by the clock of the group. */
+    public Instant from() {
+      return Backup.time(first);
+    }
+
+    /** The time of the last commit. */
+    public Instant to() {
+      return Backup.time(last);
+    }
+
+    @Override
+    public String toString() {
+      return Backup.describe(first) + (first == last ? "" : " to " + Backup.describe(last));
+    }
+  }
+}
