@@ -106,6 +106,20 @@ final class UnfitReplicaTest {
   }
 
   @Test
+  void anUnfitReplicaLeadsIfNoOtherCanWin() {
+    n(3).close();
+    n(2).kv().put(KEY, KEY);
+    free.set(1);
+    n(1).close();
+    n(2).close();
+
+    nodes.set(0, start(1, "n1"));
+    nodes.set(2, start(3, "n3")); // it lacks the write
+
+    assertThat(n(3).kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
   void aDamagedLeaderHoldsUpNoRefillAndIsRepairedBesideWrites() throws IOException {
     Random random = new Random(1);
     List<byte[]> values = new ArrayList<>();

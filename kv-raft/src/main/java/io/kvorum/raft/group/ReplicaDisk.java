@@ -57,7 +57,8 @@ record ReplicaDisk(Fitness fitness, FileUpkeep files) {
 
   private static long logWrite(ReplicaState state, GroupServer server) {
     long next = server.fsyncedIndex() + 1;
-    return next <= server.lastIndex() && !state.machine().holdsLogBack() ? next : ~next;
+    boolean unsynced = server.isAlive() && next <= server.lastIndex(); // a closed log throws
+    return unsynced && !state.machine().holdsLogBack() ? next : ~next;
   }
 
   private static long storeWrite(ReplicaState state) {
