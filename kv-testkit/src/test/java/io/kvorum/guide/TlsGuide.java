@@ -13,7 +13,9 @@ final class TlsGuide {
   // guide: start
   static KvNode start(Path dir, String id, String group, Path tls) {
     TlsOptions options =
-        TlsOptions.pem(tls.resolve("cert.pem"), tls.resolve("key.pem"), tls.resolve("ca.pem"));
+        TlsOptions.pem(tls.resolve("cert.pem"), tls.resolve("key.pem"), tls.resolve("ca.pem"))
+            .allowJoin("kv-1.example.com", "kv-2.example.com", "kv-3.example.com")
+            .allowAdmin("ops.example.com");
     return KvNode.builder().dataDir(dir).peer(id).group(group).tls(options).start();
   }
   // guide ends

@@ -21,7 +21,9 @@ final class RatisInternals {
   private static final Logger LOG = LoggerFactory.getLogger(RatisInternals.class);
   private static final String SEGMENTS =
       "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache$";
-  private static final Set<String> MISSED = ConcurrentHashMap.newKeySet();
+
+  /** What this process does without. */
+  static final Set<String> MISSED = ConcurrentHashMap.newKeySet();
 
   private RatisInternals() {}
 

@@ -12,6 +12,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.kvorum.api.Mutation;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
+import io.kvorum.raft.TlsProperties;
 import io.kvorum.raft.member.Identities;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerLinks;
@@ -20,6 +21,7 @@ import io.kvorum.raft.remote.RemoteReplica;
 import io.kvorum.raft.tls.Dialling;
 import io.kvorum.raft.tls.Transport;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.tls.TestAuthority.TlsFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,7 +64,24 @@ class AccessTest {
 
   @Test
   void eachCertificateHasTheRightsOfTheRule() {
-    TlsOptions ruled = tls(1).allowRead(host(2)).allowWrite(host(3)).allowAdmin(host(4));
+    TlsFiles files = authority.files(folder.resolve("ruled"), authority.certify(host(1)));
+    Map<String, String> properties =
+        Map.of(
+            "cert",
+            files.certificate().toString(),
+            "key",
+            files.key().toString(),
+            "ca",
+            files.authorities().toString(),
+            "allow-join",
+            "None",
+            "allow-read",
+            " *.reports.test , " + host(2) + ",",
+            "allow-write",
+            host(3),
+            "allow-admin",
+            host(4));
+    TlsOptions ruled = TlsProperties.read("", properties::get).orElseThrow();
     KvNode n1 = start(replica("n1", 1).group("n1=" + at(1)).tls(ruled));
     n1.kv().put(KEY, KEY);
 

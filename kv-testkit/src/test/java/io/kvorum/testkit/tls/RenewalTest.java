@@ -3,9 +3,11 @@ package io.kvorum.testkit.tls;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
+import io.kvorum.raft.tls.Tls;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.tls.TestAuthority.TlsFiles;
 import io.netty.pkitesting.X509Bundle;
@@ -79,6 +81,33 @@ class RenewalTest {
     }
   }
 
+  @Test
+  void aCertificateFromAClockAheadComesIntoForceOnceItIsValid() {
+    TestAuthority authority = new TestAuthority("ours");
+    TlsFiles files = authority.files(folder, authority.certify("kv-1"));
+    TlsOptions options = files.options();
+    Instant begin = Instant.now().plusSeconds(3);
+    files.write(
+        authority.certify(
+            b -> b.notBefore(begin).notAfter(begin.plus(Duration.ofDays(200))), "kv-1"),
+        authority.pem());
+
+    await().atMost(Duration.ofSeconds(60)).until(() -> options.daysUntilExpiry() > 100);
+  }
+
+  @Test
+  void aCertificateForAnotherHostWaitsUntilTheReplicaIsClosed() {
+    TestAuthority authority = new TestAuthority("ours");
+    TlsFiles files = authority.files(folder.resolve("tls"), authority.certify("127.0.0.1"));
+    TlsOptions options = files.options();
+    Tls tls = options.transport().tls();
+    try (LocalCluster unused = LocalCluster.start(folder, 1, builder -> builder.tls(options))) {
+      files.write(authority.certify("kv-2"), authority.pem());
+      assertThat(tls.flaw("127.0.0.1")).isEmpty();
+    }
+    assertThat(tls.flaw("kv-2")).isEmpty();
+  }
+
   private void write(KvNode node) {
     for (int i = 0; !ended.get(); i++) {
       byte[] key = bytes(node.id() + i % 100);
@@ -90,9 +119,7 @@ class RenewalTest {
 
   private void awaitCalls(int more) {
     int enough = calls.get() + more;
-    org.awaitility.Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> calls.get() >= enough);
+    await().atMost(Duration.ofSeconds(30)).until(() -> calls.get() >= enough);
   }
 
   private static byte[] bytes(String text) {
