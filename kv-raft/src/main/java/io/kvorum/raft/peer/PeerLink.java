@@ -214,6 +214,12 @@ final class PeerLink {
     return address.equals(other);
   }
 
+  boolean isClosed() {
+    synchronized (lock) {
+      return end != null;
+    }
+  }
+
   void close(String why) {
     Connection last;
     synchronized (lock) {

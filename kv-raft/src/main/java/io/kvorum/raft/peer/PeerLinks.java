@@ -213,7 +213,9 @@ public final class PeerLinks implements AutoCloseable {
       return CompletableFuture.failedFuture(new NeverSentException(CLOSING, null));
     }
     PeerLink link = links.get(peer);
-    if (link == null) {
+    if (link != null && link.isClosed()) { // another group has found that the peer has moved
+      link = shared.get(peer);
+    } else if (link == null) {
       String address = peer.indexOf(':') < 0 ? members.get().get(peer) : peer;
       link = address == null ? null : links.computeIfAbsent(peer, id -> link(id, address));
     }

@@ -7,6 +7,8 @@
  * whole ({@code Credentials}), and read again when they change ({@code PemFiles}). {@link
  * io.kvorum.raft.tls.Tls} makes the contexts that connections are made with; the contexts stay, and
  * ask for the newest certificates at each handshake. The algorithms are those of the platform.
+ *
+ * <p>The {@code AccessRule} gives each {@code Speaker} its rights beside those of a member.
  */
 @NullMarked
 package io.kvorum.raft.tls;

@@ -13,9 +13,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -351,6 +353,20 @@ class PeerLinksTest {
     return one.answer();
   }
 
+  @Test
+  void allGroupsFollowAPeerThatHasMoved() throws Exception {
+    serve(request -> CompletableFuture.completedFuture(TERM));
+    PeerLinks first = links(Duration.ofSeconds(20));
+    Map<String, String> members = new HashMap<>(Map.of("b", host + ":" + port));
+    PeerLinks other = first.inGroup(new UUID(0, 1), () -> members);
+    PeerAnswer answer = get(other.ask("b", PROBE));
+
+    members.put("b", "localhost:" + port);
+    other.look();
+
+    assertThat(get(first.ask("b", PROBE))).isEqualTo(answer);
+  }
+
   private Asked next() {
     return await().until(asked::poll, one -> one != null);
   }
@@ -370,7 +386,11 @@ class PeerLinksTest {
         new PeerEndpoint(
             (bytes, speaker) -> {
               try {
-                return answering.answer(PeerGrammar.decodeRequest(bytes));
+                return answering.answer(
+                    PeerGrammar.decodeRequest(
+                        PeerGrammar.groupOf(bytes).isPresent()
+                            ? PeerGrammar.withoutGroup(bytes)
+                            : bytes));
               } catch (IOException e) {
                 throw new AssertionError(e);
               }

@@ -29,7 +29,9 @@ class GrownGroupElectionTest {
   void theFounderStandsAgainAfterItHasLostItsMajority() {
     List<String> at = FreePorts.choose(2).stream().map(port -> "127.0.0.1:" + port).toList();
     KvNode.Builder second = replica("n2", at.get(1)).join(at.get(0));
-    try (KvNode n1 = replica("n1", at.get(0)).start()) {
+    KvNode.Builder founder = replica("n1", at.get(0));
+    founder.init();
+    try (KvNode n1 = founder.start()) {
       n1.kv().put(KEY, KEY);
       try (KvNode n2 = second.start()) {
         await().atMost(PATIENCE).until(() -> n2.ready().isYes());

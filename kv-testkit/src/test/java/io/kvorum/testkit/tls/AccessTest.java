@@ -82,7 +82,7 @@ class AccessTest {
             "allow-admin",
             host(4));
     TlsOptions ruled = TlsProperties.read("", properties::get).orElseThrow();
-    KvNode n1 = start(replica("n1", 1).group("n1=" + at(1)).tls(ruled));
+    KvNode n1 = found(ruled);
     n1.kv().put(KEY, KEY);
 
     assertThatThrownBy(() -> get(5, 1)).hasMessageContaining(REFUSED);
@@ -159,7 +159,7 @@ class AccessTest {
   @Test
   void withoutARuleEveryCertificateMayJoinAndTheStartWarns() {
     try (Warnings warnings = new Warnings(Transport.class)) {
-      start(replica("n1", 1).group("n1=" + at(1))).kv().put(KEY, KEY);
+      found(tls(1)).kv().put(KEY, KEY);
       assertThatThrownBy(() -> get(2, 1)).hasMessageContaining(REFUSED);
       KvNode n2 = start(replica("n2", 2).tls(tls(2).allowJoin()).join(at(1)));
       assertThat(n2.kv().get(KEY)).isEqualTo(KEY);
@@ -177,6 +177,12 @@ class AccessTest {
         .peer(id, at(host))
         .requestTimeout(PATIENCE)
         .tls(tls(host));
+  }
+
+  private KvNode found(TlsOptions tls) {
+    KvNode.Builder founder = replica("n1", 1).tls(tls);
+    founder.init();
+    return start(founder);
   }
 
   private KvNode start(KvNode.Builder replica) {

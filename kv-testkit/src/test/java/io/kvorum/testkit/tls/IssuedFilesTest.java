@@ -4,6 +4,7 @@ package io.kvorum.testkit.tls;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.TlsOptions;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Files as openssl and keytool write them, whole and damaged. */
 @Timeout(300)
 @Tag("slow")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs sh and OpenSSL")
 class IssuedFilesTest {
 
   private static final List<String> KINDS =
@@ -70,6 +74,7 @@ class IssuedFilesTest {
             .redirectOutput(output.toFile())
             .start();
     assertThat(issuers.waitFor(4, TimeUnit.MINUTES)).isTrue();
+    assumeTrue(issuers.exitValue() != 127, "openssl is not installed");
     assertThat(issuers.exitValue()).as(Files.readString(output, ISO_8859_1)).isZero();
   }
 
