@@ -10,6 +10,7 @@ import io.kvorum.raft.access.StoreAnswers;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.group.GroupReplica;
+import io.kvorum.raft.group.Membership;
 import io.kvorum.raft.group.ReplicaState;
 import io.kvorum.raft.host.GroupSeat;
 import io.kvorum.raft.host.Host;
@@ -116,7 +117,7 @@ public final class KvGroup {
 
   /** The members of the group, by name, and how each of them does. */
   public SortedMap<String, GroupMember> members() {
-    return serving().membership().roster().find().join();
+    return serving().membership().members().join();
   }
 
   /**
@@ -203,6 +204,25 @@ public final class KvGroup {
   /** Whether the members of the group have removed this replica. */
   boolean isRemoved() {
     return running != null && running.replica().isRemoved();
+  }
+
+  /** Why this replica has not caught up; empty if it has. */
+  Optional<String> behind() {
+    return failure()
+        .map(why -> "the replica has stopped: " + why.getMessage())
+        .or(() -> replica().caughtUp().behind());
+  }
+
+  /** The members in this replica's log; empty if it names none yet, or the replica was removed. */
+  Optional<Census.View> view() {
+    if (running == null || isRemoved()) {
+      return Optional.empty();
+    }
+    Membership membership = running.replica().membership();
+    long index = membership.index();
+    return index < 0
+        ? Optional.empty()
+        : Optional.of(new Census.View(name, index, membership.addresses()));
   }
 
   private GroupReplica serving() {

@@ -83,6 +83,7 @@ public final class KvGroups {
   private final GroupReplica first;
 
   private final Sharding sharding;
+  private final Placement placement;
   private final Object changes = new Object();
   private final ExecutorService askedByOthers;
   private final SortedMap<String, KvGroup> groups = new ConcurrentSkipListMap<>();
@@ -113,6 +114,11 @@ public final class KvGroups {
             host.timer(),
             host.threads(),
             host.settings().requestTimeout());
+    this.placement =
+        new Placement(
+            host, first, port.first().links(), groups, sharding, this::takeUp, askedByOthers);
+    first.health().include(placement);
+    first.membership().beforeRemoval(placement::release);
   }
 
   /** This node's replica of its first group. */
@@ -142,6 +148,7 @@ public final class KvGroups {
   void watchOver() {
     first.watchOver(this::failures);
     sharding.start();
+    placement.start();
   }
 
   private Map<String, Throwable> failures() {
@@ -154,13 +161,35 @@ public final class KvGroups {
     try {
       Map<String, Member> members = folder.members();
       if (members.isEmpty()) {
+        members = folder.joinedMembers(settings(folder, List.of(), List.of()));
+      }
+      if (members.isEmpty()) {
         return start(folder, joining(folder));
       }
       members.put(host.id(), host.settings().self()); // it may listen elsewhere now
       return start(folder, settings(folder, members.values(), List.of()));
     } catch (IOException | RuntimeException e) {
-      LOG.error("{}: group {} could not be started", host.id(), folder.name(), e);
-      return KvGroup.failed(folder.name(), e);
+      return notStarted(folder, e);
+    }
+  }
+
+  private KvGroup notStarted(GroupFolder folder, Exception why) {
+    LOG.error("{}: group {} could not be started", host.id(), folder.name(), why);
+    return KvGroup.failed(folder.name(), why);
+  }
+
+  /* The group counts this node, which may have lost its directory. */
+  private void takeUp(Census.View view) {
+    GroupFolder folder = GroupFolder.of(host.directory(), view.group());
+    synchronized (changes) {
+      try {
+        if (!closed && !groups.containsKey(folder.name()) && !folder.wasUsed()) {
+          LOG.info("{}: group {} counts this node, and is started here", host.id(), folder.name());
+          groups.put(folder.name(), beginToJoin(folder, view));
+        }
+      } catch (IOException | RuntimeException e) {
+        groups.put(folder.name(), notStarted(folder, e));
+      }
     }
   }
 
@@ -194,6 +223,9 @@ public final class KvGroups {
    * group takes calls once a majority has done so. If the replica runs already, it is returned. If
    * it has failed, it is started again.
    *
+   * <p>A node without data of the group asks the other nodes first. If the group runs on some of
+   * these members, the node {@link #join joins} it.
+   *
    * <p>A group whose data a node has {@link #remove deleted} begins anew only when all members have
    * made this call and none has old data: a member that was away could bring them back.
    *
@@ -201,7 +233,8 @@ public final class KvGroups {
    *     digit
    * @param members all members, this node included, as in {@link KvNode.Builder#group}
    * @throws InvalidArgumentException if the name or the members are not allowed
-   * @throws GroupExistsException if the group is here with other members
+   * @throws GroupExistsException if the group is here with other members, or exists on other nodes
+   *     than these
    * @throws StoreFailedException if its directory cannot be used
    */
   public KvGroup add(String name, String members) {
@@ -234,7 +267,8 @@ public final class KvGroups {
   private static void checkMembers(KvGroup group, GroupFolder folder, Set<String> given) {
     Set<String> now = group.replica().membership().addresses().keySet();
     try {
-      if (!given.equals(now) && !given.equals(folder.members().keySet())) {
+      Set<String> atFirst = folder.members().keySet(); // a node that has joined does not know them
+      if (!given.equals(now) && !atFirst.isEmpty() && !given.equals(atFirst)) {
         throw new GroupExistsException(
             "group " + folder.name() + " is here with the members " + now);
       }
@@ -255,8 +289,18 @@ public final class KvGroups {
    */
   public KvGroup join(String name) {
     checkName(name);
+    GroupFolder folder = GroupFolder.of(host.directory(), name);
     synchronized (changes) {
-      return running(name, () -> beginToJoin(GroupFolder.of(host.directory(), name)));
+      // A replica that was added while the group could not be reached does not ask to be taken in.
+      if (!closed && replica(name).filter(GroupReplica::waitsToBeAdded).isPresent()) {
+        Optional<Census.View> view = placement.withoutSelf(name);
+        if (view.isPresent()) {
+          get(name).close();
+          groups.remove(name);
+          return running(name, () -> beginToJoin(folder, view.get()));
+        }
+      }
+      return running(name, () -> beginToJoin(folder));
     }
   }
 
@@ -277,12 +321,33 @@ public final class KvGroups {
   }
 
   private KvGroup begin(GroupFolder folder, String members, Map<String, Member> given) {
+    try {
+      folder.endDeletion();
+      Optional<Census.View> existing =
+          folder.hasTakenPart()
+              ? Optional.empty()
+              : placement.existing(folder.name(), given.keySet());
+      if (existing.isPresent() && !existing.get().members().keySet().equals(given.keySet())) {
+        return beginToJoin(folder, existing.get());
+      }
+    } catch (IOException e) {
+      throw failed(folder.name(), e);
+    }
     return startWithNode(
         folder, settings(folder, given.values(), List.of()), () -> folder.begin(members));
   }
 
   private KvGroup beginToJoin(GroupFolder folder) {
     return startWithNode(folder, joining(folder), folder::beginToJoin);
+  }
+
+  private KvGroup beginToJoin(GroupFolder folder, Census.View view) {
+    Map<String, Member> members = new TreeMap<>();
+    view.members().forEach((id, address) -> members.put(id, Member.of(id, address)));
+    members.put(host.id(), host.settings().self());
+    List<String> addresses = List.copyOf(view.members().values());
+    return startWithNode(
+        folder, settings(folder, members.values(), addresses), folder::beginToJoin);
   }
 
   private interface Note {
@@ -404,11 +469,13 @@ public final class KvGroups {
    * then, even if keys were {@link #move moved} since.
    *
    * @throws UnknownGroupException if no node answers for one of the groups
-   * @throws GroupExistsException if other routes are defined already
+   * @throws GroupExistsException if other routes are defined already, or two groups have one of the
+   *     names
    */
   public void route(Routes routes) {
     ArgumentChecks.notNull(routes, "routes");
     routes.groups().forEach(this::find);
+    placement.checkUnique(routes.groups());
     sharding.define(routes);
   }
 
@@ -431,6 +498,7 @@ public final class KvGroups {
     ArgumentChecks.range(keys);
     find(group);
     Deadline.checkTimeout(timeout, "timeout");
+    placement.checkUnique(List.of(group));
     sharding.move(keys, group, timeout);
   }
 
@@ -623,7 +691,7 @@ public final class KvGroups {
     return end;
   }
 
-  private static void checkName(String name) {
+  static void checkName(String name) {
     ArgumentChecks.notNull(name, "name");
     if (!NAME.matcher(name).matches()) {
       throw new InvalidArgumentException(

@@ -183,19 +183,20 @@ public final class KvNode implements AutoCloseable {
 
   /**
    * The members of the group, by name, and how each of them does, as the leader sees it. If no
-   * leader answers within an election timeout, these are the observations of this replica.
+   * leader answers within an election timeout, these are the observations of this replica. Each
+   * voter is asked too, for up to 2 s: one that is not {@link #ready} has the reason as its
+   * trouble.
    */
   public SortedMap<String, GroupMember> members() {
     serving().check();
-    return group.membership().roster().find().join();
+    return group.membership().members().join();
   }
 
   /**
    * Takes a replica into the group. The replica must run already, with a {@link Builder#group} that
    * names it and all members; a replica that was started with {@link Builder#join} does not need
    * this call. Call it on any member. The new replica first gets the data, while the others go on
-   * without it. The call returns when it has caught up and votes, at once if it is a member
-   * already.
+   * without it. The call returns when it is a member and has caught up, as {@link #ready} means it.
    *
    * @throws io.kvorum.api.InvalidArgumentException if another member has that address, or the
    *     replica there cannot join as it is
@@ -212,9 +213,9 @@ public final class KvNode implements AutoCloseable {
 
   /**
    * Lets a new replica take the place of another one, for example of a host that is lost: {@link
-   * #addMember}, then {@link #removeMember}. The old one stays until the new one votes. A replica
-   * that comes back under its own name, on an empty directory or at another address, needs no
-   * replacement: start it.
+   * #addMember}, then {@link #removeMember}. The old one stays until the new one has caught up. A
+   * replica that comes back under its own name, on an empty directory or at another address, needs
+   * no replacement: start it.
    *
    * @param old the name of the replica that leaves
    * @throws io.kvorum.api.InvalidArgumentException as the two calls do, and if both names are equal
@@ -232,9 +233,12 @@ public final class KvNode implements AutoCloseable {
   /**
    * Removes a replica from the group, running or not. Call it on any member. It returns when the
    * replica does not vote any more, at once if it is no member. A removed replica that runs stops,
-   * and cannot start again on its directory.
+   * and cannot start again on its directory. A majority of the others must have caught up. A node
+   * that does not answer is removed from its {@link #groups further groups} too.
    *
-   * @throws io.kvorum.api.InvalidArgumentException if it is the last member
+   * @throws io.kvorum.api.InvalidArgumentException if it is the last member, if it runs and is a
+   *     member of further groups, or if a further group may need it for a majority; the message
+   *     names the groups
    * @throws UnavailableException if that takes longer than the timeout; the message says why, for
    *     example that no majority would be left that can be reached
    */
@@ -397,9 +401,10 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Whether calls on this replica can be expected to succeed now: it knows a leader, has caught up,
-   * and its disk has room for writes. For the readiness probe of your service. The answer comes
-   * from memory; nobody is asked.
+   * Whether calls on this replica can be expected to succeed now: it knows a leader, has caught up
+   * in every group of the node (the log, the bytes of large values, the right to vote), and its
+   * disk has room for writes. For the readiness probe of your service, and to wait for between the
+   * exchanges of two disks or hosts. The answer comes from memory; nobody is asked.
    */
   public HealthAnswer ready() {
     return group.health().ready();

@@ -2,43 +2,62 @@
 package io.kvorum.raft.group;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.PartReads;
 import io.kvorum.fsm.wire.Part;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Waiting;
+import io.kvorum.raft.health.CaughtUp;
+import io.kvorum.raft.host.Host;
+import io.kvorum.raft.parts.PartBacklog;
 import io.kvorum.raft.parts.PartSource;
 import io.kvorum.raft.parts.PartUser;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.read.AppliedWaiters;
 import io.kvorum.raft.read.ReadPoint;
-import java.time.Duration;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Supplier;
 
-/**
- * The parts that the store of one group refers to.
- *
- * @param threads may look through the store
- */
-record GroupParts(
-    CheckpointableStore store,
-    AppliedWaiters applied,
-    ReadPoint readPoints,
-    PartSource source,
-    Executor threads)
-    implements PartUser {
+/** The parts that the store of one group refers to. Thread-safe. */
+final class GroupParts implements PartUser, CaughtUp.Parts {
 
-  private static final Logger LOG = LoggerFactory.getLogger(GroupParts.class);
-  private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
+  private final CheckpointableStore store;
+  private final AppliedWaiters applied;
+  private final ReadPoint readPoints;
+  private final PartSource source;
+  private final Host host;
+  private final PartBacklog backlog;
+  private final AtomicLong demanded = new AtomicLong(-1); // the highest index that was asked for
+
+  /**
+   * @param others names of the other members
+   */
+  GroupParts(
+      Host host,
+      ReplicaState state,
+      ReadPoint readPoints,
+      PartSource source,
+      Supplier<Set<String>> others) {
+    this.store = state.store();
+    this.applied = state.applied();
+    this.readPoints = readPoints;
+    this.source = source;
+    this.host = host;
+    this.backlog =
+        new PartBacklog(
+            host.id() + " of " + host.settings().cluster(),
+            () -> state.applied().applied().index(),
+            others,
+            System::nanoTime);
+  }
 
   @Override
   public long catchUp(Deadline deadline) {
@@ -52,8 +71,49 @@ record GroupParts(
   }
 
   @Override
-  public void fetch(Part part, Deadline deadline) {
-    boolean unused = source.fetch(part, deadline); // or it is lost: reads say so
+  public boolean fetch(Part part, Deadline deadline) {
+    return source.fetch(part, deadline);
+  }
+
+  @Override
+  public PartBacklog backlog() {
+    return backlog;
+  }
+
+  @Override
+  public int lost() {
+    return backlog.lost();
+  }
+
+  @Override
+  public Optional<String> lacking(long index) {
+    if (!backlog.isDone(index, CaughtUp.MOST_DELAY) && demanded.get() < index) {
+      if (refersToNone()) {
+        backlog.noneAt(index);
+      } else {
+        host.keeper().wake();
+      }
+      demanded.accumulateAndGet(index, Math::max);
+    }
+    if (backlog.isDone(index, CaughtUp.MOST_DELAY)) {
+      return Optional.empty();
+    }
+    int wanted = backlog.wanted();
+    return Optional.of(
+        wanted == 0 ? "it looks for missing parts of large values" : toFetch(wanted));
+  }
+
+  /* Most groups have no large values, and need not wait for the keeper. */
+  private boolean refersToNone() {
+    try {
+      return store.scanRecords(PartReads.records(), 1).isEmpty();
+    } catch (IllegalStateException | KvException e) {
+      return false; // the store is being replaced or has failed: the keeper looks later
+    }
+  }
+
+  private static String toFetch(int parts) {
+    return parts + " parts of large values are still to be fetched";
   }
 
   /** Tells another replica, or this one, whether nothing is missing here. */
@@ -62,17 +122,18 @@ record GroupParts(
         .await(request.index())
         .thenApplyAsync(
             position -> {
-              int missing = missing(request.upload()).size();
-              if (missing > 0) {
-                throw new UnavailableException(
-                    missing + " parts of large values are still to be fetched", null);
+              if (request.upload() != 0 || lacking(request.index()).isPresent()) {
+                int missing = missing(request.upload()).size();
+                if (missing > 0) {
+                  throw new UnavailableException(toFetch(missing), null);
+                }
               }
               return new PeerAnswer.Done();
             },
-            threads);
+            host.parts().threads());
   }
 
-  /* Of one upload, or 0: of all. */
+  /* Of one upload; or 0: of all, but for the lost ones. */
   private Set<Part> missing(long upload) {
     Set<Part> missing = new LinkedHashSet<>();
     Consumer<Part> visitor =
@@ -84,29 +145,13 @@ record GroupParts(
     try {
       if (upload == 0) {
         long unused = visit(visitor);
+        backlog.dropLost(missing);
       } else {
         PartReads.visit(store, upload, visitor);
       }
       return missing;
     } catch (IllegalStateException e) { // a copy of the whole store takes its place
       throw new UnavailableException("the store cannot be read at the moment", e);
-    }
-  }
-
-  /**
-   * Fetches everything that is missing on this node, but for what is lost.
-   *
-   * @param goOn false ends it early
-   * @throws UnavailableException if somebody who may have a part does not answer
-   */
-  void fetchAll(BooleanSupplier goOn) {
-    for (Part part : missing(0)) {
-      if (!goOn.getAsBoolean()) {
-        return;
-      }
-      if (!source.fetch(part, Deadline.after(FETCH_TIMEOUT))) {
-        LOG.warn("a part of a large value is lost: {}", part); // to wait would bring nothing
-      }
     }
   }
 }

@@ -18,6 +18,7 @@ import io.kvorum.raft.call.Serving;
 import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.health.Callbacks;
+import io.kvorum.raft.health.CaughtUp;
 import io.kvorum.raft.health.DiskUse;
 import io.kvorum.raft.health.Health;
 import io.kvorum.raft.health.Observation;
@@ -41,7 +42,6 @@ import io.kvorum.raft.member.Greetings;
 import io.kvorum.raft.member.Identities;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
-import io.kvorum.raft.parts.PartHolders;
 import io.kvorum.raft.parts.PartSource;
 import io.kvorum.raft.parts.PartSpread;
 import io.kvorum.raft.peer.PeerAnswer;
@@ -106,6 +106,7 @@ public final class GroupReplica {
   private final PeerLinks links;
   private final Timer timer;
   private final Host host;
+  private final CaughtUp caughtUp;
   private final Health health;
   private final Statistics statistics;
   private final @Nullable Callbacks callbacks;
@@ -158,7 +159,8 @@ public final class GroupReplica {
             links,
             leadership,
             () -> FeatureLevel.of(state.store()),
-            new PartHolders(this::ask));
+            this::ask,
+            timer);
     this.level =
         new GroupLevel(
             () -> FeatureLevel.of(state.store()),
@@ -167,9 +169,7 @@ public final class GroupReplica {
             this::raiseLevel,
             timer);
     this.partSource = new PartSource(host.parts(), true, membership::others, links::ask);
-    this.parts =
-        new GroupParts(
-            state.store(), state.applied(), readPoints, partSource, host.parts().threads());
+    this.parts = new GroupParts(host, state, readPoints, partSource, membership::others);
     this.largeReads = new LargeReads(state.store(), partSource, host.parts().readers());
     this.writes = writes(host);
     this.kv = kv(host);
@@ -202,7 +202,6 @@ public final class GroupReplica {
                 submitter,
                 state.applied(),
                 membership,
-                parts,
                 settings.join().isEmpty() ? null : settings.self().address()),
             state.clock(),
             state.events()::broken,
@@ -217,14 +216,15 @@ public final class GroupReplica {
             state.events()::broken);
     this.lookup =
         new AddressLookup(host.id(), settings.addresses(), membership::others, seat.port()::follow);
-    this.health =
-        new Health(
+    this.caughtUp =
+        new CaughtUp(
             server,
             state.applied(),
-            host.reserve(),
-            disk.fitness(),
-            () -> Absence.of(server.voters(), links.unreachable()),
-            serving);
+            readPoints,
+            admission::isComplete,
+            parts,
+            () -> Absence.of(server.voters(), links.unreachable()));
+    this.health = new Health(server, caughtUp, host.reserve(), disk.fitness(), serving);
     BackupSource backupSource =
         new BackupSource(
             state.machine(),
@@ -339,7 +339,7 @@ public final class GroupReplica {
     if (callbacks != null) {
       callbacks.start();
     }
-    health.start(timer);
+    caughtUp.start(timer);
     lookup.start();
     admitting.start();
     LogDigests digests = state.machine().digests();
@@ -357,9 +357,14 @@ public final class GroupReplica {
 
   /* Any replica, this one included. */
   private CompletableFuture<PeerAnswer> ask(String replica, PeerRequest request) {
-    return replica.equals(server.self()) && request instanceof PeerRequest.HoldsParts holds
-        ? parts.answer(holds)
-        : links.ask(replica, request);
+    if (replica.equals(server.self())) {
+      if (request instanceof PeerRequest.HoldsParts holds) {
+        return parts.answer(holds);
+      } else if (request instanceof PeerRequest.AskCondition) {
+        return CompletableFuture.completedFuture(health.condition());
+      }
+    }
+    return links.ask(replica, request);
   }
 
   private CompletableFuture<?> raiseLevel(int to) {
@@ -426,6 +431,7 @@ public final class GroupReplica {
               deadline,
               readPoints.find(ReadOptions.linearizable(), deadline),
               UnavailableException::new);
+      caughtUp.confirm();
       Optional<String> leader = leader();
       if (leader.isPresent()) {
         return leader.get();
@@ -440,6 +446,11 @@ public final class GroupReplica {
   public boolean getsData() {
     boolean joins = !host.settings().join().isEmpty() && !host.directory().identity().remembers();
     return (joins || admission.isLearning()) && !server.isElected();
+  }
+
+  /** Whether it has never taken part, and does not ask to be taken in. */
+  public boolean waitsToBeAdded() {
+    return host.settings().join().isEmpty() && !host.directory().identity().remembers();
   }
 
   /** Whether the members have removed this replica. */
@@ -473,6 +484,10 @@ public final class GroupReplica {
 
   public Watches watches() {
     return watches;
+  }
+
+  public CaughtUp caughtUp() {
+    return caughtUp;
   }
 
   public Health health() {

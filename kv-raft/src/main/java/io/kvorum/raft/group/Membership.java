@@ -8,10 +8,12 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.call.CompletionCause;
 import io.kvorum.raft.call.Deadline;
+import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.parts.PartHolders;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerLinks;
 import io.kvorum.raft.peer.PeerRequest;
+import io.kvorum.raft.server.Conditions;
 import io.kvorum.raft.server.GroupMembers;
 import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.server.MembersChange;
@@ -19,14 +21,18 @@ import io.kvorum.raft.server.Newcomer;
 import io.kvorum.raft.server.Roster;
 import io.kvorum.raft.server.Voters;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -41,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class Membership {
 
   private static final Duration HAND_OVER = Duration.ofSeconds(2);
+  private static final String UNDER_WAY = "another change of the members is under way";
 
   private final GroupServer server;
   private final GroupMembers members;
@@ -48,13 +55,19 @@ public final class Membership {
   private final PeerLinks links;
   private final Leadership leadership;
   private final IntSupplier level;
-  private final PartHolders holders;
-  private final MembersChange change = new MembersChange(this::askLeader);
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Timer timer;
+  private final MembersChange change = new MembersChange(this::askLeader, this::askAt);
   private final Joiner joiner;
+  private volatile Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval =
+      remove -> CompletableFuture.completedFuture(null);
+  private @Nullable Addition addition; // the newest; guarded by this
+
+  private record Addition(Newcomer learner, CompletableFuture<Void> end) {}
 
   /**
    * @param level the feature level of the group
-   * @param holders knows who holds its large values
+   * @param ask asks any member, this one included
    */
   Membership(
       GroupServer server,
@@ -63,14 +76,16 @@ public final class Membership {
       PeerLinks links,
       Leadership leadership,
       IntSupplier level,
-      PartHolders holders) {
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
+      Timer timer) {
     this.server = server;
     this.members = members;
     this.roster = roster;
     this.links = links;
     this.leadership = leadership;
     this.level = level;
-    this.holders = holders;
+    this.ask = ask;
+    this.timer = timer;
     this.joiner = new Joiner(server, links, this::others);
   }
 
@@ -82,6 +97,34 @@ public final class Membership {
   /** The members and how they do, see {@link Roster}. */
   public Roster roster() {
     return roster;
+  }
+
+  /** The same with the condition that each member tells. The future is bounded, and never fails. */
+  public CompletableFuture<SortedMap<String, GroupMember>> members() {
+    return roster
+        .find()
+        .thenCompose(seen -> Conditions.addTo(seen, member -> askCondition(member.id())));
+  }
+
+  /* This replica's log may not name the new member yet. */
+  private CompletableFuture<PeerAnswer> askAt(Newcomer member) {
+    PeerLinks link = links.beyond(member.address());
+    return link.ask(member.address(), new PeerRequest.AskCondition())
+        .whenComplete((answer, error) -> link.close());
+  }
+
+  private CompletableFuture<PeerAnswer> askCondition(String member) {
+    return ask.apply(member, new PeerRequest.AskCondition());
+  }
+
+  /** The index of the log entry that names the members; negative while only the settings do. */
+  public long index() {
+    return members.index();
+  }
+
+  /** Has each removal wait for this step, whose failure refuses it. */
+  public void beforeRemoval(Function<PeerRequest.RemoveMember, CompletableFuture<Void>> step) {
+    beforeRemoval = step;
   }
 
   /** The names of the members without this one. */
@@ -130,14 +173,45 @@ public final class Membership {
           new InvalidArgumentException(
               "address " + add.address() + " is that of another member of " + from));
     }
-    SortedMap<String, String> to = new TreeMap<>(from);
-    to.put(add.id(), add.address());
-    return new Newcomer(add.id(), add.address())
+    Newcomer learner = new Newcomer(add.id(), add.address());
+    return learner
         .check(links, members.group(), level.getAsInt(), from)
-        .thenCompose(nothing -> members.change(from, to))
-        .handle(this::settled)
+        .thenCompose(nothing -> takeIn(learner, from))
         .orTimeout(add.timeoutMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(error -> late(add.id(), error));
+  }
+
+  /* A learner may need hours, and asks again meanwhile. */
+  private synchronized CompletableFuture<Void> takeIn(
+      Newcomer learner, SortedMap<String, String> from) {
+    if (addition != null && !addition.end().isDone()) {
+      return addition.learner().equals(learner)
+          ? addition.end()
+          : refused(UNDER_WAY + ": " + addition.learner().id() + " is being taken in");
+    }
+    SortedMap<String, String> to = new TreeMap<>(from);
+    to.put(learner.id(), learner.address());
+    boolean mayHaveParts = mayHaveParts();
+    if (mayHaveParts) {
+      roster.holdBack(learner.id());
+    }
+    CompletableFuture<Void> end = members.change(from, to).handle(this::settled);
+    if (mayHaveParts) {
+      PeerLinks link = links.beyond(learner.address());
+      new Promotion(learner, link, server, roster, timer, end).begin();
+      end =
+          end.whenComplete(
+              (nothing, error) -> {
+                roster.release(learner.id());
+                link.close();
+              });
+    }
+    addition = new Addition(learner, end);
+    return end;
+  }
+
+  private boolean mayHaveParts() {
+    return level.getAsInt() >= Request.PARTS_LEVEL;
   }
 
   private CompletableFuture<Void> removeHere(PeerRequest.RemoveMember remove) {
@@ -164,25 +238,54 @@ public final class Membership {
               + " only "
               + left
               + " can be reached");
-    } else if (remove.id().equals(server.self())) {
-      // A leader that removes itself would leave the group without one for a while.
-      return leadership
-          .handOver(Deadline.after(HAND_OVER))
-          .thenCompose(moved -> refused("the leader that is to leave has handed over"));
     }
-    return othersHoldAll(remove.id(), to.keySet())
-        .thenCompose(nothing -> members.change(from, to))
-        .handle(this::settled)
-        .orTimeout(remove.timeoutMillis(), TimeUnit.MILLISECONDS);
+    // The time bounds the checks themselves: a removal must not begin long after its refusal.
+    return holdParts(to.keySet())
+        .thenCompose(nothing -> haveCaughtUp(left, to.keySet()))
+        .orTimeout(remove.timeoutMillis(), TimeUnit.MILLISECONDS)
+        .thenCompose(nothing -> beforeRemoval.apply(remove))
+        .thenCompose(
+            nothing ->
+                remove.id().equals(server.self())
+                    ? handOver()
+                    : members.change(from, to).handle(this::settled))
+        .orTimeout(remove.timeoutMillis(), TimeUnit.MILLISECONDS)
+        .exceptionallyCompose(
+            error ->
+                CompletionCause.of(error) instanceof TimeoutException
+                    ? refused("the members that stay have not caught up, or do not answer")
+                    : CompletableFuture.failedFuture(error));
   }
 
-  /* Somebody who runs may be the one from whom the others still fetch large values. */
-  private CompletableFuture<Void> othersHoldAll(String leaving, Set<String> others) {
-    boolean mayHoldMore =
-        level.getAsInt() >= Request.PARTS_LEVEL && !links.unreachable().containsKey(leaving);
-    return mayHoldMore
-        ? holders.check(new Voters(others, Set.of()), server.commitIndex(), 0)
+  /* A leader that removes itself would leave the group without one for a while. */
+  private CompletableFuture<Void> handOver() {
+    return leadership
+        .handOver(Deadline.after(HAND_OVER))
+        .thenCompose(moved -> refused("the leader that is to leave has handed over"));
+  }
+
+  /* Up to the newest commit, without the grace of a replica that keeps up. */
+  private CompletableFuture<Void> holdParts(Set<String> staying) {
+    return mayHaveParts()
+        ? new PartHolders(ask).check(new Voters(staying, Set.of()), server.commitIndex(), 0)
         : CompletableFuture.completedFuture(null);
+  }
+
+  private CompletableFuture<Void> haveCaughtUp(Set<String> reached, Set<String> staying) {
+    Map<String, String> behind = new ConcurrentSkipListMap<>();
+    return CompletableFuture.allOf(
+            reached.stream()
+                .map(
+                    member ->
+                        Conditions.trouble(askCondition(member), PeerAnswer.Condition.BEHIND)
+                            .thenAccept(
+                                trouble -> trouble.ifPresent(why -> behind.put(member, why))))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenCompose(
+            nothing ->
+                reached.size() - behind.size() > staying.size() / 2
+                    ? CompletableFuture.completedFuture(null)
+                    : refused("no majority of " + staying + " has caught up: " + behind));
   }
 
   /* A change goes on when its caller has no time left. */
@@ -214,7 +317,7 @@ public final class Membership {
     if (cause instanceof InvalidArgumentException || cause instanceof KvException) {
       throw (RuntimeException) cause;
     } else if (cause instanceof ReconfigurationInProgressException) {
-      throw new UnavailableException("another change of the members is under way", cause);
+      throw new UnavailableException(UNDER_WAY, cause);
     }
     if (cause instanceof IllegalStateException
         || cause instanceof ReconfigurationTimeoutException) {

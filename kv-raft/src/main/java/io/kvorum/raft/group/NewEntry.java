@@ -20,9 +20,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has an entry committed that changes nothing, and waits until this replica has applied it, and
- * holds the parts of large values that its store refers to. A replica that joins a group has itself
- * taken in before: it could not follow a leader otherwise.
+ * Has an entry committed that changes nothing, and waits until this replica has applied it. It
+ * votes from then on, also while it still fetches parts of large values: the others may need its
+ * vote to have a leader. A replica that joins a group has itself taken in before: it could not
+ * follow a leader otherwise.
  *
  * @param joinAddress where the others reach a replica that joins; null for one that belongs already
  */
@@ -31,7 +32,6 @@ record NewEntry(
     Submitter submitter,
     AppliedWaiters waiters,
     Membership membership,
-    GroupParts parts,
     @Nullable String joinAddress)
     implements Admitting.Barrier {
 
@@ -48,7 +48,7 @@ record NewEntry(
     LogPosition entry =
         Waiting.until(
                 deadline,
-                submitter.submit(Commands.of(new Request.Clock(0)), deadline),
+                submitter.urgent(Commands.of(new Request.Clock(0)), deadline),
                 UnavailableException::new)
             .position();
     // A copy of the whole store may come first: it takes as long as it takes.
@@ -60,7 +60,6 @@ record NewEntry(
       LockSupport.parkNanos(POLL_NANOS);
     }
     LogPosition unused = Waiting.until(deadline, applied, UnavailableException::new);
-    parts.fetchAll(goOn); // so that others may lose their directories from now on
     server.pauseElections(false);
     return entry;
   }

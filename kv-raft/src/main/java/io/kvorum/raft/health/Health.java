@@ -2,66 +2,41 @@
 package io.kvorum.raft.health;
 
 import io.kvorum.raft.call.Serving;
-import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.disk.Fitness;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.peer.PeerAnswer;
-import io.kvorum.raft.read.AppliedWaiters;
-import io.kvorum.raft.server.Absence;
 import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.submit.DiskReserve;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /** Whether a replica may go on, and whether it can serve. Thread-safe. */
 public final class Health {
 
-  private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** A replica that is further behind than this has not caught up. */
-  private static final long MOST_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
-
   private final GroupServer server;
-  private final AppliedWaiters applied;
+  private final CaughtUp caughtUp;
   private final DiskReserve reserve;
   private final Fitness fitness;
-  private final Supplier<Absence> absence;
   private final Serving serving;
-  private final Delay delay;
+  private volatile Optional<FurtherGroups> further = Optional.empty();
 
-  /**
-   * @param absence who cannot be reached, as far as that is known already
-   */
   public Health(
       GroupServer server,
-      AppliedWaiters applied,
+      CaughtUp caughtUp,
       DiskReserve reserve,
       Fitness fitness,
-      Supplier<Absence> absence,
       Serving serving) {
     this.server = server;
-    this.applied = applied;
+    this.caughtUp = caughtUp;
     this.reserve = reserve;
     this.fitness = fitness;
-    this.absence = absence;
     this.serving = serving;
-    this.delay =
-        new Delay(server::highestCommit, () -> applied.applied().index(), System::nanoTime);
   }
 
-  /** Begins; once. It ends with the timer. */
-  public void start(Timer timer) {
-    timer.every(LOOK_NANOS, this::look);
-  }
-
-  /* Without a leader nobody tells how far the group is. */
-  private void look() {
-    if (server.leader().isPresent()) {
-      delay.look();
-    }
+  /** This is the first group of a node, and answers for these too from now on. */
+  public void include(FurtherGroups groups) {
+    further = Optional.of(groups);
   }
 
   /** Whether this replica may go on as it is; if not, only another start can help. */
@@ -74,43 +49,36 @@ public final class Health {
 
   /** Whether calls on this replica can be expected to succeed now. */
   public HealthAnswer ready() {
-    HealthAnswer live = live();
-    if (!live.isYes()) {
-      return live;
-    } else if (serving.isClosing()) {
-      return HealthAnswer.no("the replica is closed");
-    }
     reserve.look();
-    return behind()
+    return ended()
         .or(fitness::unfit)
+        .or(caughtUp::behind)
+        .or(this::groupsBehind)
         .map(HealthAnswer::no)
-        .orElseGet(() -> HealthAnswer.yes(role()));
+        .orElseGet(() -> HealthAnswer.yes(role() + caughtUp.losses()));
   }
 
   /** What this replica tells the others of itself. Never blocks. */
   public PeerAnswer.Condition condition() {
     Map<String, String> facts = new HashMap<>();
-    behind().ifPresent(why -> facts.put(PeerAnswer.Condition.BEHIND, why));
+    further.ifPresent(groups -> facts.putAll(groups.facts()));
+    groupsBehind().ifPresent(why -> facts.put(PeerAnswer.Condition.GROUPS_BEHIND, why));
+    ended().or(caughtUp::behind).ifPresent(why -> facts.put(PeerAnswer.Condition.BEHIND, why));
     fitness.unfit().ifPresent(why -> facts.put(PeerAnswer.Condition.UNFIT, why));
     facts.put(Fitness.DISK_WAIT, Long.toString(fitness.waitMillis()));
     return new PeerAnswer.Condition(facts);
   }
 
-  private Optional<String> behind() {
-    if (server.leader().isEmpty()) {
-      return Optional.of(absence.get().orElse("no leader is known"));
-    } else if (server.isElected() && !server.isReadyLeader()) {
-      return Optional.of("the replica was elected, and is not ready to lead yet");
-    } else if (!server.voters().current().contains(server.self())) {
-      return Optional.of("the replica is not a member of the group yet: it gets the data");
+  private Optional<String> ended() {
+    HealthAnswer live = live();
+    if (!live.isYes()) {
+      return Optional.of(live.reason());
     }
-    look();
-    if (delay.nanos() > MOST_DELAY_NANOS) {
-      long behind = server.highestCommit() - applied.applied().index();
-      return Optional.of(
-          "the replica is catching up: " + behind + " entries of the log are to be applied");
-    }
-    return Optional.empty();
+    return serving.isClosing() ? Optional.of("the replica is closed") : Optional.empty();
+  }
+
+  private Optional<String> groupsBehind() {
+    return further.flatMap(FurtherGroups::behind);
   }
 
   private String role() {

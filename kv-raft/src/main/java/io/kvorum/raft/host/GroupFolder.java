@@ -2,6 +2,7 @@
 package io.kvorum.raft.host;
 
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.member.StoredMembers;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -80,6 +81,16 @@ public record GroupFolder(String name, Path path) {
     return text.equals(JOIN) ? new LinkedHashMap<>() : Member.group(text);
   }
 
+  /** The members in the log of a replica that has ended joining, by name; else empty. */
+  public Map<String, Member> joinedMembers(NodeSettings ofGroup) throws IOException {
+    Map<String, String> stored = StoredMembers.read(DataDirectory.log(path, ofGroup));
+    Map<String, Member> members = new LinkedHashMap<>();
+    if (stored.containsKey(ofGroup.self().id()) && hasTakenPart()) {
+      stored.forEach((id, address) -> members.put(id, Member.of(id, address)));
+    }
+    return members;
+  }
+
   /** From now on the group starts with the node, which joins it; durable on return. */
   public void beginToJoin() throws IOException {
     begin(JOIN);
@@ -102,7 +113,7 @@ public record GroupFolder(String name, Path path) {
    * replica never took part.
    */
   public void delete() throws IOException {
-    if (Files.exists(note()) || hasTakenPart()) {
+    if (wasUsed()) {
       DurableFiles.replace(note(), DELETING.getBytes(StandardCharsets.UTF_8));
       endDeletion();
     } else {
@@ -126,7 +137,16 @@ public record GroupFolder(String name, Path path) {
     return path.resolve(REMOVED);
   }
 
-  private boolean hasTakenPart() throws IOException {
+  /** Whether the node has or had a replica of the group in this data directory. */
+  public boolean wasUsed() throws IOException {
+    return Files.exists(note()) || hasTakenPart();
+  }
+
+  /** Whether the folder holds a replica that has taken part in its group. */
+  public boolean hasTakenPart() throws IOException {
+    if (DurableFiles.list(path).stream().allMatch(note()::equals)) {
+      return false;
+    }
     try {
       return ReplicaIdentity.read(path).remembers();
     } catch (StoreCorruptException e) {

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -50,7 +51,6 @@ public final class PartKeeper implements AutoCloseable {
 
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
-  private static final int FETCHED_AT_ONCE = 10_000;
   private static final int FAILURES = 3;
   private static final long CLOSE_MILLIS = 10_000;
 
@@ -61,6 +61,7 @@ public final class PartKeeper implements AutoCloseable {
   private final long deleteNanos;
   private final Map<String, PartUser> users = new ConcurrentHashMap<>();
   private final CountDownLatch closing = new CountDownLatch(1);
+  private final Semaphore woken = new Semaphore(0);
   private final Thread thread;
 
   // Of the thread.
@@ -106,6 +107,11 @@ public final class PartKeeper implements AutoCloseable {
     users.remove(group);
   }
 
+  /** Has the next search for missing parts begin soon. */
+  public void wake() {
+    woken.release();
+  }
+
   private void run() {
     boolean isOpen = true;
     while (isOpen) {
@@ -113,7 +119,7 @@ public final class PartKeeper implements AutoCloseable {
       users.values().forEach(user -> attempt(() -> fetchMissing(user)));
       attempt(this::deleteUnwanted);
       long pause = Math.min(fetchNanos, deleteNanos);
-      isOpen = rest(Math.max(pause, REST * lookingNanos));
+      isOpen = rest(lookingNanos) && doze(Math.max(pause, REST * lookingNanos));
     }
   }
 
@@ -149,23 +155,39 @@ public final class PartKeeper implements AutoCloseable {
     }
   }
 
+  /* The same, but it may be woken. */
+  private boolean doze(long nanos) {
+    try {
+      if (woken.tryAcquire(nanos, TimeUnit.NANOSECONDS)) {
+        woken.drainPermits();
+      }
+      return closing.getCount() > 0;
+    } catch (InterruptedException e) {
+      return false;
+    }
+  }
+
   // ---- what is missing -------------------------------------------------------------------------
 
-  private void fetchMissing(PartUser user) {
+  private Set<Part> missing(PartUser user) {
     Set<Part> missing = new LinkedHashSet<>();
     long unused =
         look(
             user,
             part -> {
-              if (missing.size() < FETCHED_AT_ONCE && !store.has(part)) {
+              if (!store.has(part)) {
                 missing.add(part);
               }
             });
+    return missing;
+  }
+
+  private void fetchMissing(PartUser user) {
     int failures = 0;
-    for (Part part : missing) {
+    for (Part part : user.backlog().begin(() -> missing(user))) {
       long begin = System.nanoTime();
       try {
-        user.fetch(part, Deadline.after(FETCH_TIMEOUT));
+        user.backlog().settle(part, user.fetch(part, Deadline.after(FETCH_TIMEOUT)));
         failures = 0;
       } catch (TryLaterException e) {
         LOG.debug("a part of a large value is fetched later", e);
@@ -240,6 +262,7 @@ public final class PartKeeper implements AutoCloseable {
   @Override
   public void close() {
     closing.countDown();
+    wake();
     try {
       thread.join(CLOSE_MILLIS);
     } catch (InterruptedException e) {

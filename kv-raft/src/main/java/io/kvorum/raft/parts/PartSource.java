@@ -167,6 +167,9 @@ public final class PartSource {
     // A majority of the group had it. With this node in it, at least so many of the others did.
     int holders = (asked.size() + 1) / 2;
     return new Answer(
-        null, without > asked.size() - holders, without == asked.size(), failures.toString());
+        null,
+        asked.isEmpty() || without > asked.size() - holders,
+        without == asked.size(),
+        failures.toString());
   }
 }

@@ -23,6 +23,13 @@ public interface PartUser {
    */
   long visit(Consumer<Part> visitor);
 
-  /** Gets a part from another replica of the group, and stores it on this node. */
-  void fetch(Part part, Deadline deadline);
+  /**
+   * Gets a part from another replica of the group, and stores it on this node.
+   *
+   * @return false if it is lost
+   */
+  boolean fetch(Part part, Deadline deadline);
+
+  /** Where the progress of fetching is noted. */
+  PartBacklog backlog();
 }

@@ -96,6 +96,9 @@ public sealed interface PeerAnswer {
     /** Why the replica has not caught up; absent when it has. */
     public static final String BEHIND = "behind";
 
+    /** Why its node has not caught up in a further group; told by the first group alone. */
+    public static final String GROUPS_BEHIND = "groups-behind";
+
     /** Why the replica should not lead; absent when it may. */
     public static final String UNFIT = "unfit";
 

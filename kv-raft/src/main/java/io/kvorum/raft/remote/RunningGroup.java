@@ -10,6 +10,7 @@ import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerLinks;
 import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.peer.Refusal;
+import io.kvorum.raft.server.Conditions;
 import io.kvorum.raft.server.MembersChange;
 import io.kvorum.raft.tls.Dialling;
 import java.time.Duration;
@@ -42,7 +43,8 @@ public final class RunningGroup implements AutoCloseable {
   private final Dialling dialling;
   private final @Nullable String name;
   private final Map<String, PeerLinks> links = new ConcurrentHashMap<>();
-  private final MembersChange change = new MembersChange(this::ask);
+  private final MembersChange change =
+      new MembersChange(this::ask, member -> askCondition(member.address()));
 
   /**
    * Connects when it is first asked.
@@ -77,6 +79,14 @@ public final class RunningGroup implements AutoCloseable {
    * @throws UnavailableException if none of the addresses answers in time
    */
   public SortedMap<String, GroupMember> members() {
+    return Conditions.addTo(roster(), member -> askCondition(member.address())).join();
+  }
+
+  private CompletableFuture<PeerAnswer> askCondition(String address) {
+    return link(address).ask(address, new PeerRequest.AskCondition());
+  }
+
+  private SortedMap<String, GroupMember> roster() {
     PeerAnswer.Members first = first().getValue();
     Optional<GroupMember> leads =
         first.members().values().stream().filter(GroupMember::leads).findFirst();
@@ -114,7 +124,7 @@ public final class RunningGroup implements AutoCloseable {
   public CompletableFuture<PeerAnswer> ask(PeerRequest request) {
     SortedMap<String, GroupMember> members;
     try {
-      members = members();
+      members = roster();
     } catch (UnavailableException e) {
       return CompletableFuture.failedFuture(e);
     }

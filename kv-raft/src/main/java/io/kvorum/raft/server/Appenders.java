@@ -223,13 +223,18 @@ public final class Appenders implements RpcType {
     /* Never what Ratis is to send. */
     @Override
     public @Nullable SnapshotInfo shouldInstallSnapshot() {
-      catchUp.look();
+      catchUp.look(this::isHeldBack);
       boolean there = getServer().getStateMachine().getLatestSnapshot() != null;
       checkpointWaits = there && !isReached() && shouldInstallSnapshot(true);
       if (checkpointWaits && !isSilent()) {
         catchUp.sendCheckpoint();
       }
       return null;
+    }
+
+    private boolean isHeldBack() {
+      UUID group = getServer().getGroup().getGroupId().getUuid();
+      return followers.whyHeldBack(group, getFollowerId().toString()).isPresent();
     }
 
     /* Whether the log goes on from what it has; Ratis would send each newcomer a checkpoint. */

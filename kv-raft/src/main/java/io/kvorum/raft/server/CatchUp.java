@@ -7,6 +7,7 @@ import io.kvorum.raft.member.GuardedServices;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -77,9 +78,14 @@ final class CatchUp implements AutoCloseable {
     return trouble;
   }
 
-  /** Takes note of how far the follower has come. To be called often. */
-  void look() {
+  /**
+   * Takes note of how far the follower has come. To be called often.
+   *
+   * @param isHeldBack whether it must stay a learner
+   */
+  void look(BooleanSupplier isHeldBack) {
     if (!follower.hasAttemptedToInstallSnapshot()
+        && !isHeldBack.getAsBoolean()
         && copy == null
         && follower.getMatchIndex() >= roundEnd) {
       follower.setAttemptedToInstallSnapshot();

@@ -46,6 +46,25 @@ public final class Followers {
 
   private final Map<Key, Follower> followers = new ConcurrentHashMap<>();
 
+  /* Learners that must not vote yet, whatever their logs hold, each with the reason. */
+  private final Map<Key, String> heldBack = new ConcurrentHashMap<>();
+
+  void holdBack(UUID group, String id) {
+    heldBack.put(new Key(group, id), "it gets the data");
+  }
+
+  void explain(UUID group, String id, String why) {
+    heldBack.replace(new Key(group, id), why);
+  }
+
+  void release(UUID group, String id) {
+    heldBack.remove(new Key(group, id));
+  }
+
+  Optional<String> whyHeldBack(UUID group, String id) {
+    return Optional.ofNullable(heldBack.get(new Key(group, id)));
+  }
+
   void begin(UUID group, String id, Follower follower) {
     followers.put(new Key(group, id), follower);
   }

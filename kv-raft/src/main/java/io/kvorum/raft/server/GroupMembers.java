@@ -49,6 +49,11 @@ public final class GroupMembers {
     return addresses(division.getRaftConf().getCurrentPeers());
   }
 
+  /** The index of the log entry that names them; negative while only the settings do. */
+  public long index() {
+    return division.getRaftConf().getLogEntryIndex();
+  }
+
   /** The same of those who vote: during a change of members also the ones that are to leave. */
   public SortedMap<String, String> voters() {
     SortedMap<String, String> voters = addresses(division.getRaftConf().getPreviousPeers());

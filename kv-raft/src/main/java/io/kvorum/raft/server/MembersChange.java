@@ -10,6 +10,7 @@ import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.peer.Refusal;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -23,22 +24,53 @@ import java.util.function.LongFunction;
  * the leader refuses the change for good, and UnavailableException if it is not made in time.
  *
  * @param leader asks the replica that leads now; its future fails when none is known
+ * @param condition asks a member, given by name and address, for its condition
  */
-public record MembersChange(Function<PeerRequest, CompletableFuture<PeerAnswer>> leader) {
+public record MembersChange(
+    Function<PeerRequest, CompletableFuture<PeerAnswer>> leader,
+    Function<Newcomer, CompletableFuture<PeerAnswer>> condition) {
 
   private static final long PAUSE_MILLIS = 50;
   private static final long TELLING_MILLIS = 500; // a shorter try knows only that it was short
   private static final long GRACE_MILLIS = 1_000; // the leader itself says why it is late
 
-  /** Takes a replica in; returns when it votes. */
+  /** Takes a replica in; returns when it has caught up. */
   public void add(String id, String address, Duration timeout) {
     HostNames.check(address);
-    run(millis -> new PeerRequest.AddMember(id, address, millis), timeout);
+    // The leader cannot wait for that: a replica that joins needs its answer to go on.
+    run(
+        millis ->
+            leader
+                .apply(new PeerRequest.AddMember(id, address, millis))
+                .thenCompose(
+                    answer ->
+                        answer instanceof PeerAnswer.Done
+                            ? hasCaughtUp(new Newcomer(id, address))
+                            : CompletableFuture.completedFuture(answer)),
+        timeout);
+  }
+
+  /* A member that is away, or tells no condition, is not waited for. */
+  private CompletableFuture<PeerAnswer> hasCaughtUp(Newcomer member) {
+    return CompletableFuture.completedFuture(member)
+        .thenCompose(condition)
+        .handle(
+            (answer, error) -> {
+              Optional<String> why =
+                  answer instanceof PeerAnswer.Condition told
+                      ? told.fact(PeerAnswer.Condition.BEHIND)
+                          .or(() -> told.fact(PeerAnswer.Condition.GROUPS_BEHIND))
+                      : Optional.empty();
+              return why.isEmpty()
+                  ? new PeerAnswer.Done()
+                  : new PeerAnswer.Refused(
+                      Refusal.UNAVAILABLE, member.id() + " is taken in, but " + why.get());
+            });
   }
 
   /** Removes one; returns when it does not vote any more. */
   public void remove(String id, Duration timeout) {
-    run(millis -> new PeerRequest.RemoveMember(id, millis), timeout);
+    run(millis -> leader.apply(new PeerRequest.RemoveMember(id, millis)), timeout);
   }
 
   /** Takes one in, and then removes the old one. */
@@ -55,20 +87,25 @@ public record MembersChange(Function<PeerRequest, CompletableFuture<PeerAnswer>>
   }
 
   /* The request is that of a caller that waits so many milliseconds. */
-  private void run(LongFunction<PeerRequest> request, Duration timeout) {
+  private void run(LongFunction<CompletableFuture<PeerAnswer>> request, Duration timeout) {
     Deadline deadline = Deadline.after(timeout);
     String why = "";
     try {
       while (true) {
         long left = Math.max(1, deadline.remainingMillis());
-        String told = ask(request.apply(left), left + GRACE_MILLIS);
+        String told = await(request.apply(left), left + GRACE_MILLIS);
         if (told.isEmpty()) {
           return;
         }
         why = why.isEmpty() || left >= TELLING_MILLIS ? told : why;
         if (deadline.hasPassed()) {
           throw new UnavailableException(
-              "the members were not changed within " + timeout + ": " + why, null);
+              "the members were not changed within "
+                  + timeout
+                  + ": "
+                  + why
+                  + ". A change that has begun may still take effect; it is safe to repeat the call",
+              null);
         }
         Thread.sleep(Math.min(PAUSE_MILLIS, left));
       }
@@ -79,10 +116,11 @@ public record MembersChange(Function<PeerRequest, CompletableFuture<PeerAnswer>>
   }
 
   /* Returns why it was not done, or nothing. */
-  private String ask(PeerRequest request, long millis) throws InterruptedException {
+  private String await(CompletableFuture<PeerAnswer> asked, long millis)
+      throws InterruptedException {
     PeerAnswer answer;
     try {
-      answer = leader.apply(request).get(millis, TimeUnit.MILLISECONDS);
+      answer = asked.get(millis, TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       Throwable cause = CompletionCause.of(e.getCause() == null ? e : e.getCause());
       if (cause instanceof InvalidArgumentException) {

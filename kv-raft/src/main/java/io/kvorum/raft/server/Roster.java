@@ -58,6 +58,21 @@ public final class Roster {
     return seen;
   }
 
+  /** Keeps a replica that is about to be taken in a learner, until it is released. */
+  public void holdBack(String learner) {
+    followers.holdBack(server.group(), learner);
+  }
+
+  /** Notes why a learner is still held back. */
+  public void explain(String learner, String why) {
+    followers.explain(server.group(), learner, why);
+  }
+
+  /** Lets a learner vote as soon as it has the log. */
+  public void release(String learner) {
+    followers.release(server.group(), learner);
+  }
+
   private GroupMember member(String id, String address, Role role, @Nullable String unreachable) {
     boolean isSelf = id.equals(server.self());
     boolean leads = server.leader().equals(Optional.of(id));
@@ -70,7 +85,11 @@ public final class Roster {
     }
     boolean reachable = isSelf || trouble == null;
     if (reachable) {
-      trouble = follower.map(Followers.Follower::trouble).orElse(null);
+      trouble =
+          follower
+              .map(Followers.Follower::trouble)
+              .or(() -> followers.whyHeldBack(server.group(), id))
+              .orElse(null);
     }
     OptionalLong behind =
         isSelf && server.isElected()

@@ -155,6 +155,11 @@ public final class Sharding {
         .orElse(false);
   }
 
+  /** The groups that have routes, as far as this node knows. Asks no other node. */
+  public List<String> knownGroups() {
+    return catalog.known().map(RouteTable::groups).orElse(List.of());
+  }
+
   /** The routes, linearizable; empty while nobody has defined them. */
   public Optional<Routes> routes() {
     return catalog.awaitNewest(Deadline.after(timeout)).map(RouteTable::routes);

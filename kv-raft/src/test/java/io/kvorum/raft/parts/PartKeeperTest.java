@@ -37,6 +37,7 @@ final class PartKeeperTest {
 
     final Set<Part> parts = ConcurrentHashMap.newKeySet();
     final AtomicInteger looks = new AtomicInteger();
+    final PartBacklog backlog = new PartBacklog("n1", () -> 0, Set::of, System::nanoTime);
     volatile long open = Long.MAX_VALUE;
     volatile boolean hasLeader = true;
     volatile Runnable beforeLook = () -> {};
@@ -58,11 +59,16 @@ final class PartKeeperTest {
     }
 
     @Override
-    public void fetch(Part part, Deadline deadline) {
+    public PartBacklog backlog() {
+      return backlog;
+    }
+
+    @Override
+    public boolean fetch(Part part, Deadline deadline) {
       for (int seed = 0; seed < 10; seed++) {
         if (part(seed).equals(part)) {
           store.store(part, ByteBuffer.wrap(TestNodes.content(seed)));
-          return;
+          return true;
         }
       }
       throw new UnavailableException("nobody has it", null);

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.parts;
+
+import io.kvorum.fsm.wire.Part;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The parts that the store of one group refers to and this node lacks. {@link PartKeeper} works
+ * them off in passes; any thread may ask how far it is.
+ *
+ * <p>A lost part is not waited for. Each pass asks for it again, and it stays lost while a member
+ * is silent. Other members may have it, so a change of the members takes the verdict back.
+ */
+public final class PartBacklog {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PartBacklog.class);
+
+  private final String replica;
+  private final LongSupplier applied;
+  private final Supplier<Set<String>> others;
+  private final LongSupplier nanoTime;
+
+  // Guarded by this.
+  private final Set<Part> wanted = new LinkedHashSet<>();
+  private final Set<Part> lost = new HashSet<>();
+  private Set<String> asked = Set.of();
+  private long passIndex = -1;
+  private long heldIndex = -1;
+  private long wantedSinceNanos;
+  private int toldLost;
+
+  /**
+   * @param replica as it stands in the log
+   * @param applied the index up to which the store has the log
+   * @param others the other members
+   * @param nanoTime as System.nanoTime
+   */
+  public PartBacklog(
+      String replica, LongSupplier applied, Supplier<Set<String>> others, LongSupplier nanoTime) {
+    this.replica = replica;
+    this.applied = applied;
+    this.others = others;
+    this.nanoTime = nanoTime;
+  }
+
+  /**
+   * Whether a pass that began at or after this log index got all parts, and no later one has lacked
+   * any for longer than the grace. A replica often gets the newest parts after their references.
+   */
+  public synchronized boolean isDone(long index, Duration grace) {
+    return heldIndex >= index
+        && (wanted.isEmpty() || nanoTime.getAsLong() - wantedSinceNanos < grace.toNanos());
+  }
+
+  /** The number of parts that the newest pass has still to fetch. */
+  public synchronized int wanted() {
+    return wanted.size();
+  }
+
+  /** The number of parts that no member holds. */
+  public synchronized int lost() {
+    return lost.size();
+  }
+
+  /** Removes the parts that the members of now do not hold. */
+  public void dropLost(Set<Part> parts) {
+    Set<String> members = others.get();
+    synchronized (this) {
+      if (members.equals(asked)) {
+        parts.removeAll(lost);
+      }
+    }
+  }
+
+  /** The store referred to no part at this log index, so no pass is needed. */
+  public synchronized void noneAt(long index) {
+    heldIndex = Math.max(heldIndex, index);
+  }
+
+  /**
+   * Begins a pass.
+   *
+   * @param search finds the parts that are missing
+   * @return the parts to ask for, the lost ones last
+   */
+  List<Part> begin(Supplier<Set<Part>> search) {
+    long index = applied.getAsLong();
+    Set<String> members = others.get();
+    Set<Part> missing = search.get();
+    synchronized (this) {
+      passIndex = index;
+      lost.retainAll(members.equals(asked) ? missing : Set.of());
+      asked = members;
+      if (wanted.isEmpty()) {
+        wantedSinceNanos = nanoTime.getAsLong();
+      }
+      wanted.clear();
+      wanted.addAll(missing);
+      wanted.removeAll(lost);
+      endIfDone();
+      return Stream.concat(wanted.stream(), lost.stream()).toList();
+    }
+  }
+
+  /** A part of this pass is here now, or else it is lost. */
+  synchronized void settle(Part part, boolean isHere) {
+    wanted.remove(part);
+    if (isHere) {
+      lost.remove(part);
+    } else {
+      lost.add(part);
+    }
+    endIfDone();
+  }
+
+  private void endIfDone() {
+    if (!wanted.isEmpty()) {
+      return;
+    }
+    heldIndex = Math.max(heldIndex, passIndex);
+    if (lost.size() > toldLost) {
+      LOG.warn(
+          "{}: {} parts of large values are lost: no member holds them. Their values cannot be"
+              + " read; write them again, or delete them",
+          replica,
+          lost.size());
+    }
+    toldLost = lost.size();
+  }
+}
