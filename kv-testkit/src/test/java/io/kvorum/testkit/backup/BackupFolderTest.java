@@ -132,8 +132,8 @@ class BackupFolderTest {
 
   @Test
   void checkRestoreAndPruneAgreeOverSeveralLogFiles() throws IOException {
-    try (KvNode node = start(in("data"));
-        ContinuousBackup kept = keep(node, backups)) {
+ try (KvNode node = start(in("data"))) {
+    try (ContinuousBackup kept = keep(node, backups)) {
       for (int i = 0; i < 65; i++) {
         node.kv().put(FILE, new byte[1 << 20]);
       }
@@ -154,8 +154,7 @@ class BackupFolderTest {
     Files.write(logs.get(1), new byte[100], StandardOpenOption.APPEND); // as after a power loss
     assertThat(BackupFolder.verify(backups).problems()).isEmpty();
 
-    try (KvNode node = start(in("data"));
-        ContinuousBackup kept = keep(node, backups)) {
+    try (ContinuousBackup kept = keep(node, backups)) {
       Backup newest = node.backup(backups);
       assertThat(BackupFolder.prune(backups, 1, Duration.ofHours(1))).isEmpty();
       assertThat(BackupFolder.prune(backups, 2, Duration.ZERO)).isEmpty();
@@ -166,6 +165,7 @@ class BackupFolderTest {
     assertThat(find(backups, LOG)).containsExactly(logs.get(1));
     assertRestores("pruned");
   }
+}
 
   private void assertFound(Path file, Harm harm) throws IOException {
     Path saved = Files.copy(file, folder.resolve("saved"));
