@@ -39,7 +39,7 @@ public final class BackupReport {
 
   /**
    * The spans of time that restore in spite of any damage, the oldest first. In a folder of all
-   * groups they are made of its moments.
+   * groups they are made of moments that lie at most two minutes apart.
    */
   public List<Span> spans() {
     return spans;

@@ -4,6 +4,7 @@ package io.kvorum.raft.backup;
 import io.kvorum.api.Commit;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Part;
 import io.kvorum.raft.backup.BackupReport.Span;
 import io.kvorum.store.check.StoreCheck;
@@ -14,11 +15,14 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads everything that a restore from a folder could read. One use. */
 final class FolderCheck {
+
+  private static final long NEAR_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
   private final Map<Path, StoreCheck.Report> results = new LinkedHashMap<>();
   private final List<String> warnings = new ArrayList<>();
@@ -114,7 +118,7 @@ final class FolderCheck {
     }
     Map<Path, List<Span>> groups = new HashMap<>();
     List<Span> spans = new ArrayList<>();
-    boolean isJoined = false;
+    long joinsUpTo = -1;
     for (int i = 0; i < moments.all().size(); i++) {
       Moment moment = moments.all().get(i);
       boolean restores = true;
@@ -127,9 +131,9 @@ final class FolderCheck {
         restores &= covers(group.getKey(), own, group.getValue(), i == moments.all().size() - 1);
       }
       if (restores) {
-        add(spans, moment.ts(), moment.ts(), isJoined);
+        add(spans, moment.ts(), moment.ts(), moment.ts() <= joinsUpTo);
       }
-      isJoined = restores;
+      joinsUpTo = restores ? LogTime.after(moment.ts(), NEAR_MILLIS) : -1;
     }
     return spans;
   }

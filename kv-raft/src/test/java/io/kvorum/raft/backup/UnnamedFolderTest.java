@@ -119,7 +119,7 @@ class UnnamedFolderTest {
 
   private static void seal(ByteBuffer bytes, int from) {
     CRC32C crc = new CRC32C();
-    crc.update(bytes.array(), from, bytes.position() - from);
+    crc.update(bytes.duplicate().flip().position(from));
     bytes.putInt((int) crc.getValue());
   }
 }
