@@ -52,6 +52,8 @@ import java.util.Deque;
  * <tr><td>kvorum.disk.used</td><td>gauge</td><td>by {@code kind}: log, checkpoints, store</td></tr>
  * <tr><td>kvorum.disk.free, kvorum.disk.reserve</td><td>gauge</td><td>free space, and the free
  *     space below which writes are refused</td></tr>
+ * <tr><td>kvorum.backup.age</td><td>gauge</td><td>as {@link KvNode#backupAge}; NaN on a replica
+ *     that takes no backups</td></tr>
  * <tr><td>kvorum.certificate.remaining</td><td>gauge</td><td>until the certificate ends; missing
  *     without TLS</td></tr>
  * </table>

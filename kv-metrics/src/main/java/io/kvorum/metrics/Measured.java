@@ -6,6 +6,8 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
+import java.time.Duration;
+import java.util.Optional;
 
 /** A replica whose numbers are read: of the first group of a node, or of another one. */
 interface Measured {
@@ -15,6 +17,8 @@ interface Measured {
   HealthAnswer live();
 
   HealthAnswer ready();
+
+  Optional<Duration> backupAge();
 
   void add(TimeObserver observer);
 
@@ -35,6 +39,11 @@ interface Measured {
       @Override
       public HealthAnswer ready() {
         return node.ready();
+      }
+
+      @Override
+      public Optional<Duration> backupAge() {
+        return node.backupAge();
       }
 
       @Override
@@ -64,6 +73,11 @@ interface Measured {
       @Override
       public HealthAnswer ready() {
         return group.ready();
+      }
+
+      @Override
+      public Optional<Duration> backupAge() {
+        return group.backupAge();
       }
 
       @Override

@@ -24,6 +24,10 @@ final class NodeGauges {
     calls(meters);
     memory(meters);
     disk(meters);
+    meters.seconds(
+        "kvorum.backup.age",
+        "Age of the newest state that the backups of this replica restore",
+        readings.backupAge());
     if (readings.newest().certificateEnd().isPresent()) {
       meters.seconds(
           "kvorum.certificate.remaining",

@@ -60,6 +60,11 @@ final class Readings {
     return closed;
   }
 
+  /** In seconds; NaN if the replica takes no backups. */
+  Supplier<Number> backupAge() {
+    return number(any -> replica.backupAge().map(age -> age.toMillis() / 1e3).orElse(Double.NaN));
+  }
+
   /** 1 for yes. */
   Supplier<Number> answer(Function<Measured, HealthAnswer> question) {
     return () -> question.apply(replica).isYes() ? 1 : 0;

@@ -119,6 +119,15 @@ class KvorumMetricsTest {
   }
 
   @Test
+  void aBackupHasAnAgeThatGrows() {
+    new KvorumMetrics(node).bindTo(registry);
+    assertThat(gauge("kvorum.backup.age")).isNaN();
+    node.backup(dir.resolve("backups"));
+    double age = gauge("kvorum.backup.age");
+    await().until(() -> gauge("kvorum.backup.age") > age);
+  }
+
+  @Test
   void aClosedBinderLeavesNothingBehind() {
     KvorumMetrics metrics = new KvorumMetrics(node);
     metrics.bindTo(registry);

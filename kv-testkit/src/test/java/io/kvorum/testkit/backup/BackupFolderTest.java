@@ -132,40 +132,40 @@ class BackupFolderTest {
 
   @Test
   void checkRestoreAndPruneAgreeOverSeveralLogFiles() throws IOException {
- try (KvNode node = start(in("data"))) {
-    try (ContinuousBackup kept = keep(node, backups)) {
-      for (int i = 0; i < 65; i++) {
-        node.kv().put(FILE, new byte[1 << 20]);
+    try (KvNode node = start(in("data"))) {
+      try (ContinuousBackup kept = keep(node, backups)) {
+        for (int i = 0; i < 65; i++) {
+          node.kv().put(FILE, new byte[1 << 20]);
+        }
+        putLarge(node);
+        Commit last = put(node, "last");
+        await().atMost(PATIENCE).until(() -> !last.position().isAfter(kept.reached()));
       }
-      putLarge(node);
-      Commit last = put(node, "last");
-      await().atMost(PATIENCE).until(() -> !last.position().isAfter(kept.reached()));
-    }
-    List<Path> logs =
-        find(backups, LOG).stream()
-            .sorted(Comparator.comparingLong(file -> -file.toFile().length()))
-            .toList();
-    assertThat(logs).hasSize(2);
-    assertFound(logs.get(0), Files::delete);
-    assertFound(logs.get(1), Files::delete);
-    assertFound(logs.get(1), file -> flip(file, 28));
-    assertFound(find(backups, PART).get(0), Files::delete);
-    assertFound(backups.resolve("END"), Files::delete);
-    Files.write(logs.get(1), new byte[100], StandardOpenOption.APPEND); // as after a power loss
-    assertThat(BackupFolder.verify(backups).problems()).isEmpty();
+      List<Path> logs =
+          find(backups, LOG).stream()
+              .sorted(Comparator.comparingLong(file -> -file.toFile().length()))
+              .toList();
+      assertThat(logs).hasSize(2);
+      assertFound(logs.get(0), Files::delete);
+      assertFound(logs.get(1), Files::delete);
+      assertFound(logs.get(1), file -> flip(file, 28));
+      assertFound(find(backups, PART).get(0), Files::delete);
+      assertFound(backups.resolve("END"), Files::delete);
+      Files.write(logs.get(1), new byte[100], StandardOpenOption.APPEND); // as after a power loss
+      assertThat(BackupFolder.verify(backups).problems()).isEmpty();
 
-    try (ContinuousBackup kept = keep(node, backups)) {
-      Backup newest = node.backup(backups);
-      assertThat(BackupFolder.prune(backups, 1, Duration.ofHours(1))).isEmpty();
-      assertThat(BackupFolder.prune(backups, 2, Duration.ZERO)).isEmpty();
-      await().atMost(PATIENCE).until(() -> Instant.now().isAfter(newest.time().plusMillis(5)));
-      assertThat(BackupFolder.prune(backups, 1, Duration.ofMillis(1))).hasSize(1);
-      put(node, "pruned");
+      try (ContinuousBackup kept = keep(node, backups)) {
+        Backup newest = node.backup(backups);
+        assertThat(BackupFolder.prune(backups, 1, Duration.ofHours(1))).isEmpty();
+        assertThat(BackupFolder.prune(backups, 2, Duration.ZERO)).isEmpty();
+        await().atMost(PATIENCE).until(() -> Instant.now().isAfter(newest.time().plusMillis(5)));
+        assertThat(BackupFolder.prune(backups, 1, Duration.ofMillis(1))).hasSize(1);
+        put(node, "pruned");
+      }
+      assertThat(find(backups, LOG)).containsExactly(logs.get(1));
+      assertRestores("pruned");
     }
-    assertThat(find(backups, LOG)).containsExactly(logs.get(1));
-    assertRestores("pruned");
   }
-}
 
   private void assertFound(Path file, Harm harm) throws IOException {
     Path saved = Files.copy(file, folder.resolve("saved"));
