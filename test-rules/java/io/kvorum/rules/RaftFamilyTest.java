@@ -9,6 +9,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
 import io.kvorum.api.CheckpointableStore;
@@ -45,6 +46,9 @@ final class RaftFamilyTest {
           .allowEmptyShould(true);
 
   private static boolean isOfTheFamily(JavaAccess<?> access) {
+    if (access.getOrigin().getModifiers().contains(JavaModifier.BRIDGE)) {
+      return false; // written by the compiler; the method behind it is checked
+    }
     JavaClass owner = access.getTargetOwner();
     return owner.isAssignableTo(RaftBatch.class)
         || (owner.isAssignableTo(MvccStore.class) && access.getName().contains("Raft"));
