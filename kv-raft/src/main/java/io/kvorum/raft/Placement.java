@@ -32,7 +32,8 @@ import java.util.function.Consumer;
  */
 final class Placement implements FurtherGroups {
 
-  private static final long ANSWER_MILLIS = 2_000;
+  private static final long ANSWER_MILLIS = 5_000;
+  private static final long SEARCH_MILLIS = 2_000; // a search is repeated
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long LATER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -111,8 +112,12 @@ final class Placement implements FurtherGroups {
     return nodes;
   }
 
-  /* Bounded; never fails. */
   private CompletableFuture<Census> census() {
+    return census(ANSWER_MILLIS);
+  }
+
+  /* Never fails. */
+  private CompletableFuture<Census> census(long answerMillis) {
     Map<String, PeerAnswer> answers = new ConcurrentHashMap<>();
     answers.put(host.id(), new PeerAnswer.Condition(facts()));
     return CompletableFuture.allOf(
@@ -122,7 +127,7 @@ final class Placement implements FurtherGroups {
                     node ->
                         links
                             .ask(node, new PeerRequest.AskCondition())
-                            .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                            .orTimeout(answerMillis, TimeUnit.MILLISECONDS)
                             .thenAccept(answer -> answers.put(node, answer)))
                 .toArray(CompletableFuture<?>[]::new))
         .handle((nothing, silence) -> Census.of(host.settings().cluster(), answers));
@@ -141,7 +146,7 @@ final class Placement implements FurtherGroups {
       return;
     }
     CompletableFuture<Void> unused =
-        census()
+        census(SEARCH_MILLIS)
             .thenAccept(
                 census -> {
                   List<Census.View> missing =

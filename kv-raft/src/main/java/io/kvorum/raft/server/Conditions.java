@@ -47,8 +47,8 @@ public final class Conditions {
   }
 
   /**
-   * The first of these facts in the condition of a replica, or why it does not tell. Empty for a
-   * release that tells no condition. The future is bounded, and never fails.
+   * These facts in the condition of a replica, or why it does not tell. Empty for a release that
+   * tells no condition. The future is bounded, and never fails.
    */
   public static CompletableFuture<Optional<String>> trouble(
       CompletableFuture<PeerAnswer> asked, String... facts) {
@@ -57,7 +57,9 @@ public final class Conditions {
         .handle(
             (answer, error) -> {
               if (answer instanceof PeerAnswer.Condition condition) {
-                return Stream.of(facts).flatMap(name -> condition.fact(name).stream()).findFirst();
+                return Stream.of(facts)
+                    .flatMap(name -> condition.fact(name).stream())
+                    .reduce((some, more) -> some + "; " + more);
               } else if (answer instanceof PeerAnswer.Refused refused) {
                 return refused.refusal() == Refusal.INVALID
                     ? Optional.empty()
