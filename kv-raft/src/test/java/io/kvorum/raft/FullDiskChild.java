@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.awaitility.Awaitility;
 
 /** What {@link FullDiskTest} runs on the small disk. */
@@ -22,6 +23,7 @@ final class FullDiskChild {
   private static final long RESERVE = 64L << 20;
   private static final long ROOM = 24L << 20;
   private static final int VALUE_BYTES = 100_000;
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final Path disk;
   private final SyncMode mode;
@@ -49,6 +51,7 @@ final class FullDiskChild {
 
       Files.delete(filler);
       Awaitility.await()
+          .atMost(PATIENCE)
           .ignoreExceptionsInstanceOf(DiskFullException.class)
           .untilAsserted(() -> node.kv().put(key(written), new byte[VALUE_BYTES]));
       assertThat(node.kv().get(key(written))).hasSize(VALUE_BYTES);
@@ -64,7 +67,7 @@ final class FullDiskChild {
     try {
       filler = fill(ROOM / 2);
       written = writeUntil(node, KvException.class);
-      Awaitility.await().until(() -> node.failure().isPresent());
+      Awaitility.await().atMost(PATIENCE).until(() -> node.failure().isPresent());
       assertThatThrownBy(() -> node.kv().put(key(0), key(0)))
           .isInstanceOf(StoreFailedException.class);
       assertThat(node.failure().orElseThrow()).hasStackTraceContaining("No space left");
@@ -114,14 +117,18 @@ final class FullDiskChild {
   }
 
   private KvNode start(String name, long reserve) {
-    return KvNode.builder()
-        .dataDir(disk.resolve(name))
-        .fsmSyncMode(mode)
-        .storeOptions(
-            StoreOptions.defaults().withMaxValueBytes(1 << 20).withMemoryBudget(96L << 20))
-        .maxInFlight(16, 1 << 20)
-        .diskReserve(reserve)
-        .start();
+    KvNode node =
+        KvNode.builder()
+            .dataDir(disk.resolve(name))
+            .fsmSyncMode(mode)
+            .storeOptions(
+                StoreOptions.defaults().withMaxValueBytes(1 << 20).withMemoryBudget(96L << 20))
+            .maxInFlight(16, 1 << 20)
+            .diskReserve(reserve)
+            .start();
+    // The first write allocates the files of both logs, which must not race the filler.
+    node.kv().withTimeout(PATIENCE).put(name.getBytes(UTF_8), key(0));
+    return node;
   }
 
   private static byte[] key(int i) {

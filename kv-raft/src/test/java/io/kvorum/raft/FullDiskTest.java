@@ -45,7 +45,7 @@ class FullDiskTest {
     }
     int exit =
         run(
-            "exec \"$JAVA\" -Xmx256m -cp \"$CLASSES\" "
+            "exec \"$JAVA\" -Xmx256m -XX:TieredStopAtLevel=1 -cp \"$CLASSES\" "
                 + FullDiskChild.class.getName()
                 + " \"$DISK\" "
                 + mode);
