@@ -250,9 +250,9 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * The level of the features that the group uses: 1 for those of version 0.1, 2 for those of this
-   * release. The group raises it by itself once all members run a release that knows the next one.
-   * From then on no replica can go back to an older release.
+   * The level of the features that the group uses: 1 for those of version 0.1, 2 for 0.2, and 3 for
+   * 0.3. The group raises it by itself once all members run a release that knows the next one. From
+   * then on no replica can go back to an older release.
    */
   public int featureLevel() {
     serving().check();
