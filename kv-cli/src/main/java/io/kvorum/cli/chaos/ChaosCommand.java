@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.chaos;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.folder.Cleanup;
 import io.kvorum.cli.folder.RunFolder;
 import io.kvorum.testkit.chaos.Chaos;
 import io.kvorum.testkit.chaos.ChaosOptions;
 import io.kvorum.testkit.chaos.ChaosReport;
+import io.kvorum.testkit.chaos.ChaosSetup;
 import io.kvorum.testkit.chaos.Fault;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +31,9 @@ import picocli.CommandLine.Spec;
           + " its promises.",
       "Three to five replicas, each a process of its own, are killed, paused, cut off, slowed down,"
           + " moved, added, removed and replaced; they lose their directory, or find an older one,"
-          + " or a full disk. Needs Linux, and no special rights.",
+          + " or a full disk. Disks hang, connections go silent, bits flip, and the procedures of"
+          + " the manual are carried out. At the end a random moment is restored from backups.",
+      "Needs Linux, and no special rights. Slow disks need a C compiler, and TLS needs openssl.",
       "Exit code: 0 when all promises were kept, 1 when one was broken, 2 for a bad option."
     })
 public final class ChaosCommand implements Callable<Integer> {
@@ -48,8 +52,7 @@ public final class ChaosCommand implements Callable<Integer> {
   @Option(
       names = "--seed",
       paramLabel = "S",
-      description =
-          "Make the faults of an earlier run again, in the same order. Default: new ones.")
+      description = "Repeat the setup and the faults of an earlier run. Default: new ones.")
   private @Nullable Long seed;
 
   @Option(
@@ -62,6 +65,33 @@ public final class ChaosCommand implements Callable<Integer> {
           "Make only these, with commas between them. Default: all, which are"
               + " ${COMPLETION-CANDIDATES}.")
   private List<Fault> faults = List.of(Fault.values());
+
+  @Option(
+      names = "--origin",
+      paramLabel = "ORIGIN",
+      description =
+          "How the cluster came to be: listed, grown, restored or recovered. Default: by the seed.")
+  private ChaosSetup.@Nullable Origin origin;
+
+  @Option(
+      names = "--seed-list",
+      negatable = true,
+      description =
+          "Whether a cluster that grows from one replica is started with a seed list, or with"
+              + " join. Default: by the seed.")
+  private @Nullable Boolean seedList;
+
+  @Option(
+      names = "--tls",
+      negatable = true,
+      description = "Whether the replicas use TLS. Default: by the seed.")
+  private @Nullable Boolean tls;
+
+  @Option(
+      names = "--sharded",
+      negatable = true,
+      description = "Whether the store has several groups. Default: by the seed.")
+  private @Nullable Boolean sharded;
 
   @Option(
       names = "--calls",
@@ -93,6 +123,7 @@ public final class ChaosCommand implements Callable<Integer> {
           "--calls is " + calls + ", allowed are 1 to " + ChaosOptions.MOST_CALLS_PER_SECOND);
     }
     long chosen = seed == null ? ThreadLocalRandom.current().nextInt(SEEDS) : seed;
+    ChaosSetup setup = setup(chosen);
     RunFolder folder = RunFolder.open(dir, "kvorum-chaos-");
     System.err.println("seed " + chosen + ", data and logs in " + folder.path());
     ChaosReport report =
@@ -103,18 +134,34 @@ public final class ChaosCommand implements Callable<Integer> {
                 chosen,
                 calls,
                 Set.copyOf(faults)),
+            setup,
             folder);
     print(report);
     return report.problem().isEmpty() ? 0 : 1;
   }
 
-  private static ChaosReport run(ChaosOptions options, RunFolder folder) {
+  private ChaosSetup setup(long chosen) {
+    ChaosSetup setup = ChaosSetup.drawn(chosen);
+    setup = origin == null ? setup : setup.withOrigin(origin);
+    setup = seedList == null ? setup : setup.withSeedList(seedList);
+    try {
+      setup = tls == null ? setup : setup.withTls(tls);
+    } catch (InvalidArgumentException e) {
+      throw new InvalidInputException("--tls: " + e.getMessage());
+    }
+    return sharded == null ? setup : setup.withSharded(sharded);
+  }
+
+  private static ChaosReport run(ChaosOptions options, ChaosSetup setup, RunFolder folder) {
     Cleanup cleanup = Cleanup.of(folder);
     boolean good = false;
     try {
-      ChaosReport report = Chaos.run(options, System.err::println);
+      ChaosReport report = Chaos.run(options, setup, System.err::println);
       good = report.problem().isEmpty();
       return report;
+    } catch (InvalidArgumentException e) {
+      good = true; // nothing was started
+      throw new InvalidInputException("--faults: " + e.getMessage());
     } finally {
       if (!good) {
         System.err.println("data and logs are kept in " + folder.path());

@@ -1,21 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.chaos;
 
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.MvccStore;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.testkit.history.History;
 import io.kvorum.testkit.history.HistoryChecker;
 import io.kvorum.testkit.history.HistoryFile;
 import io.kvorum.testkit.history.Verdict;
+import io.kvorum.testkit.powerloss.SlowDiskHosts;
 import io.kvorum.testkit.process.ProcessCluster;
 import io.kvorum.testkit.process.RelayedHosts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -26,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Needs Linux.
  *
  * <pre>{@code
- * Set<Fault> faults = EnumSet.allOf(Fault.class);
+ * Set<Fault> faults = EnumSet.range(Fault.KILL, Fault.MOVE);
  * ChaosOptions options = new ChaosOptions(folder, time, seed, 300, faults); // calls a second
  * ChaosReport report = Chaos.run(options, System.out::println);
  * report.lines().forEach(System.out::println);
@@ -35,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class Chaos {
 
   private static final int FAULTS_A_ROUND = 4;
-  private static final int HOSTS = 7;
+  static final int HOSTS = 7;
   private static final int REPLICAS = 3;
   private static final long CALM_MILLIS = 500;
 
@@ -51,10 +58,12 @@ public final class Chaos {
           "retention=" + TimeUnit.MINUTES.toMillis(5));
 
   private final ChaosOptions options;
+  private final ChaosSetup setup;
   private final int replicas;
   private final String program;
   private final Iterator<Step> plan;
   private final Consumer<String> progress;
+  private final Past past = new Past();
   private final Pauses pauses = new Pauses();
   private final Map<String, Integer> faults = new TreeMap<>();
   private long calls;
@@ -68,11 +77,13 @@ public final class Chaos {
    */
   Chaos(
       ChaosOptions options,
+      ChaosSetup setup,
       int replicas,
       String program,
       Iterator<Step> plan,
       Consumer<String> progress) {
     this.options = options;
+    this.setup = setup;
     this.replicas = replicas;
     this.program = program;
     this.plan = plan;
@@ -80,26 +91,53 @@ public final class Chaos {
   }
 
   /**
-   * Runs until the time is over or a promise is broken.
+   * Harms one listed group in plain text, without backups, until the time is over or a promise is
+   * broken.
    *
    * @param progress is told each fault, as a line
    */
   public static ChaosReport run(ChaosOptions options, Consumer<String> progress) {
-    return new Chaos(
-            options,
-            REPLICAS,
-            ChaosReplica.class.getName(),
-            new FaultPlan(options.seed(), REPLICAS, options.faults()),
-            progress)
-        .run();
+    return run(options, ChaosSetup.PLAIN, progress);
+  }
+
+  /**
+   * The same for any setup. Backups are kept throughout, and restored at the end. Faults that this
+   * setup or this machine does not allow are left out, and {@code progress} is told so.
+   *
+   * @throws InvalidArgumentException if no fault is left; nothing was started
+   */
+  public static ChaosReport run(ChaosOptions options, ChaosSetup setup, Consumer<String> progress) {
+    Set<Fault> possible = EnumSet.noneOf(Fault.class);
+    List<String> leftOut = new ArrayList<>();
+    for (Fault fault : EnumSet.copyOf(options.faults())) {
+      setup
+          .obstacle(fault)
+          .ifPresentOrElse(
+              why -> leftOut.add("\"" + fault + "\" is left out: " + why),
+              () -> possible.add(fault));
+    }
+    if (possible.isEmpty()) {
+      throw new InvalidArgumentException("no fault can be made: " + String.join("; ", leftOut));
+    }
+    progress.accept("setup: " + setup);
+    leftOut.forEach(progress);
+    FaultPlan plan = new FaultPlan(options.seed(), REPLICAS, possible);
+    return new Chaos(options, setup, REPLICAS, ChaosReplica.class.getName(), plan, progress).run();
   }
 
   ChaosReport run() {
-    String problem = null;
-    try (RelayedHosts hosts = RelayedHosts.create(options.folder().resolve("hosts"), HOSTS);
+    String problem;
+    Path folder = options.folder().resolve("hosts");
+    boolean delaysFsync =
+        options.faults().stream().anyMatch(Fault::delaysFsync)
+            && SlowDiskHosts.unavailable().isEmpty();
+    try (RelayedHosts hosts = RelayedHosts.create(folder, HOSTS);
+        SlowDiskHosts disks = delaysFsync ? SlowDiskHosts.create(folder, hosts) : null;
         ProcessCluster cluster =
-            ProcessCluster.start(options.folder(), hosts, replicas, program, SETTINGS)) {
-      problem = harm(cluster, hosts);
+            ProcessCluster.start(
+                options.folder(), disks == null ? hosts : disks, 0, program, SETTINGS)) {
+      Operator operator = new Operator(cluster, hosts, setup);
+      problem = harm(cluster, operator, new FaultMaker(cluster, hosts, disks, operator));
     }
     return new ChaosReport(
         options.seed(),
@@ -113,18 +151,39 @@ public final class Chaos {
         Optional.ofNullable(problem));
   }
 
-  private @Nullable String harm(ProcessCluster cluster, RelayedHosts hosts) {
-    FaultMaker maker = new FaultMaker(cluster, hosts);
+  private @Nullable String harm(ProcessCluster cluster, Operator operator, FaultMaker maker) {
+    Nodes nodes = new Nodes(cluster);
     try {
-      maker.awaitWhole();
-      Transfers.open(cluster.kv(cluster.awaitLeader(), options.time()));
+      operator.found(replicas);
+      nodes.awaitWhole();
       long end = System.nanoTime() + options.time().toNanos(); // however long the start took
-      for (int number = 1; plan.hasNext() && System.nanoTime() - end < 0; number++) {
-        round(cluster, maker, number, end);
+      for (int number = 1;
+          number == 1 || (plan.hasNext() && System.nanoTime() - end < 0);
+          number++) {
+        Step last = round(cluster, operator, maker, number, end);
+        if (last != null) {
+          make(maker, last);
+          nodes.awaitWhole();
+          past.check(
+              "the new cluster", cluster.kv(cluster.awaitLeader(), Round.CALM), MvccStore.LATEST);
+        }
+        if (setup.keepsBackups()) {
+          operator.backups().catchUp();
+          operator.backups().prune();
+        }
+      }
+      for (String id : cluster.ids()) {
+        ColdValue.check(id, nodes.insist(id, "CHECK-LARGE", ColdValue.WORDS));
       }
       close(cluster);
+      if (setup.keepsBackups()) {
+        long moment =
+            new Restores(operator.backups(), setup.isSharded(), past, new Random(options.seed()))
+                .judge();
+        progress.accept("backups: commit " + moment + " and the newest state restore");
+      }
       return null;
-    } catch (AssertionError | RuntimeException e) {
+    } catch (AssertionError | IOException | RuntimeException e) {
       return String.valueOf(e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -132,40 +191,64 @@ public final class Chaos {
     }
   }
 
-  private void round(ProcessCluster cluster, FaultMaker maker, int number, long end)
-      throws InterruptedException {
+  /* Returns the step that has ended the round, if one needs the clients to stop. */
+  private @Nullable Step round(
+      ProcessCluster cluster, Operator operator, FaultMaker maker, int number, long end)
+      throws IOException, InterruptedException {
+    Step last = null;
     try (Round round =
-        new Round(cluster, number, options.seed(), options.callsPerSecond(), pauses, false)) {
+        new Round(
+            cluster,
+            number,
+            options.seed(),
+            options.callsPerSecond(),
+            pauses,
+            false,
+            setup.isSharded())) {
       History history;
       try {
         round.begin();
+        if (setup.keepsBackups()) {
+          round.add(operator.backups());
+        }
         for (int i = 0; i < FAULTS_A_ROUND && plan.hasNext() && !round.isBroken(); i++) {
           TimeUnit.MILLISECONDS.sleep(CALM_MILLIS);
           if (System.nanoTime() - end < 0) {
-            make(maker, plan.next());
+            Step step = plan.next();
+            if (step.fault().endsCluster()) {
+              last = step;
+              break;
+            }
+            make(maker, step);
           }
         }
-        maker.awaitWhole();
+        new Nodes(cluster).awaitWhole();
         history = round.end();
       } catch (AssertionError | RuntimeException e) {
         keep(round.soFar(), number);
         throw e;
       }
       judge(history, number);
+      past.add(history);
     }
     for (String id : cluster.ids()) {
       memory = Math.max(memory, cluster.process(id).mostMemoryBytes());
     }
+    return last;
   }
 
-  private void make(FaultMaker maker, Step step) throws InterruptedException {
+  private void make(FaultMaker maker, Step step) throws IOException, InterruptedException {
     String victim = maker.victim(step);
     int unused = faults.merge(step.fault().toString(), 1, Integer::sum);
     String words =
         victim + " " + step.fault() + (step.killsLeader() ? ", and the leader killed" : "");
     pauses.begins(words);
     long start = System.nanoTime();
-    maker.make(step, victim);
+    try {
+      maker.make(step, victim);
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError(words + ": " + e.getMessage(), e);
+    }
     pauses.begins(Pauses.NOTHING);
     progress.accept(
         String.format(Locale.ROOT, "%s (%.1f s)", words, (System.nanoTime() - start) / 1e9));

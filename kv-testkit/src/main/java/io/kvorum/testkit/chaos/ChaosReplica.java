@@ -7,14 +7,20 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.TlsOptions;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.process.ReplicaConversation.Question;
 import io.kvorum.testkit.process.ReplicaProgram;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -28,11 +34,27 @@ import java.util.function.UnaryOperator;
  *   CHECK-LARGE millis key seed length    same | absent | what is wrong with it
  * </pre>
  *
- * Its exit code is {@value #LEAKS} if it has closed in order and not given back all native handles.
+ * {@link OperatorWords} and {@link ServiceWords} add more. Besides the settings of {@link
+ * ReplicaProgram} it takes {@value #SHARDED}, {@value #GROUP}, {@value #TLS} and {@value
+ * #OPTIONAL_TLS}.
+ *
+ * <p>Its exit code is {@value #LEAKS} if it has closed in order and not given back all native
+ * handles.
  */
 final class ChaosReplica {
 
   static final int LEAKS = 3;
+
+  /** The words are about the store over several groups. */
+  static final String SHARDED = "sharded";
+
+  /** TLS with the files in the folder of this name, beside the data directory. */
+  static final String TLS = "tls";
+
+  static final String OPTIONAL_TLS = "optional-tls";
+
+  /** Begins a last argument that takes the place of the group. */
+  static final String GROUP = "group=";
 
   private ChaosReplica() {}
 
@@ -47,7 +69,23 @@ final class ChaosReplica {
    * @return the exit code of the process
    */
   static int run(String[] arguments, Map<String, Question> more) throws IOException {
-    return run(arguments, builder -> builder, KvNode::kv, more);
+    List<String> rest = new ArrayList<>(List.of(arguments));
+    if (arguments[arguments.length - 1].startsWith(GROUP)) {
+      rest.set(1, rest.remove(rest.size() - 1).substring(GROUP.length()));
+    }
+    boolean sharded = rest.remove(SHARDED);
+    boolean optional = rest.remove(OPTIONAL_TLS);
+    UnaryOperator<KvNode.Builder> settings = builder -> builder;
+    if (rest.remove(TLS) || optional) {
+      TlsOptions tls =
+          Certificates.options(Path.of(arguments[2]).resolveSibling(TLS), arguments[0]);
+      settings = builder -> builder.tls(optional ? tls.optional() : tls);
+    }
+    return run(
+        rest.toArray(String[]::new),
+        settings,
+        sharded ? node -> node.groups().sharded() : KvNode::kv,
+        more);
   }
 
   /**
@@ -66,6 +104,8 @@ final class ChaosReplica {
     questions.put("PAY", (node, words) -> pay(store.apply(node), words));
     questions.put("PUT-LARGE", (node, words) -> putLarge(store.apply(node), words));
     questions.put("CHECK-LARGE", (node, words) -> checkLarge(store.apply(node), words));
+    questions.putAll(new OperatorWords(Path.of(arguments[2])).questions());
+    questions.putAll(new ServiceWords(store).questions());
     questions.putAll(more);
     int code = ReplicaProgram.run(arguments, settings, store, questions);
     return code == 0 && RocksMvccStore.openNativeHandles() != 0 ? LEAKS : code;
@@ -107,7 +147,7 @@ final class ChaosReplica {
     return "";
   }
 
-  private static String checkLarge(ReplicatedKv store, String arguments) throws IOException {
+  static String checkLarge(ReplicatedKv store, String arguments) throws IOException {
     String[] words = arguments.split(" ", 4);
     try (LargeValue found = timed(store, words).openStream(words[1].getBytes(UTF_8))) {
       if (found == null) {
@@ -124,7 +164,27 @@ final class ChaosReplica {
     return new GeneratedValue(Long.parseLong(words[2]), Long.parseLong(words[3]));
   }
 
-  private static ReplicatedKv timed(ReplicatedKv store, String[] words) {
-    return store.withTimeout(Duration.ofMillis(Long.parseLong(words[0])));
+  /** The store with the timeout of a question. */
+  static ReplicatedKv timed(ReplicatedKv store, String[] words) {
+    return store.withTimeout(timeout(words));
+  }
+
+  /** The timeout of a question, which is its first argument. */
+  static Duration timeout(String[] words) {
+    return Duration.ofMillis(Long.parseLong(words[0]));
+  }
+
+  /** A question whose arguments are single words. */
+  static Question question(BiFunction<KvNode, String[], String> answer) {
+    return (node, arguments) -> answer.apply(node, arguments.split(" ", -1));
+  }
+
+  /** The same without a result. */
+  static Question order(BiConsumer<KvNode, String[]> action) {
+    return question(
+        (node, words) -> {
+          action.accept(node, words);
+          return "";
+        });
   }
 }

@@ -30,16 +30,21 @@ final class Clients implements AutoCloseable {
   Clients(int most, int callsPerSecond, Pauses pauses) {
     this.pauseMillis = TimeUnit.SECONDS.toMillis(most) / callsPerSecond;
     this.pauses = pauses;
-    this.threads = Executors.newFixedThreadPool(most);
+    this.threads = Executors.newCachedThreadPool();
   }
 
   /** Lets one more begin. */
   void begin(Client client) {
+    begin(client, 0);
+  }
+
+  /** The same for a client whose calls cost more: it rests at least so long after each. */
+  void begin(Client client, long restMillis) {
     working.add(
         threads.submit(
             () -> {
               while (!ended) {
-                TimeUnit.MILLISECONDS.sleep(callAndTell(client));
+                TimeUnit.MILLISECONDS.sleep(Math.max(restMillis, callAndTell(client)));
               }
               return null;
             }));

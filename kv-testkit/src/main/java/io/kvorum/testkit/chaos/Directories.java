@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.chaos;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Properties;
@@ -33,6 +35,21 @@ final class Directories {
         throw new UncheckedIOException(e);
       }
     }
+  }
+
+  /** The files below a directory whose names match, sorted. A replica may be writing there. */
+  static List<Path> files(Path directory, String regex) {
+    List<Path> found = new ArrayList<>();
+    File[] entries = directory.toFile().listFiles(); // null: it is gone
+    for (File entry : entries == null ? new File[0] : entries) {
+      if (entry.isDirectory()) {
+        found.addAll(files(entry.toPath(), regex));
+      } else if (entry.getName().matches(regex)) {
+        found.add(entry.toPath());
+      }
+    }
+    found.sort(Comparator.naturalOrder());
+    return found;
   }
 
   /** Whether a replica knows all that it has promised, so that it counts for a majority. */

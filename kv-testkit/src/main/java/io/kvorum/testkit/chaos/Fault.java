@@ -2,7 +2,7 @@
 package io.kvorum.testkit.chaos;
 
 /**
- * What is done to a group of replicas.
+ * What is done to a group of replicas: an accident, or a procedure of the manual.
  *
  * <p>Example: {@link Chaos}.
  */
@@ -21,7 +21,20 @@ public enum Fault {
   ADD("member added"),
   REMOVE("member removed"),
   REPLACE("dead member replaced"),
-  MOVE("restarted at another address");
+  MOVE("restarted at another address"),
+  HANGING_DISK("fsync hangs"),
+  SLOW_DISK("fsync is slow"),
+  SILENCE("connections stay silent"),
+  FLIP_BIT("bit flipped on disk"),
+  TRANSFER("leadership transferred"),
+  ROLLING_RESTART("all restarted in turn"),
+  NEW_DISKS("all disks exchanged in turn"),
+  NEW_HOSTS("all hosts exchanged in turn"),
+  NEW_AUTHORITY("certificate authority changed"),
+  ENABLE_TLS("changed from plain text to TLS"),
+  MOVE_KEYS("keys moved to another group"),
+  RESTORE("all lost and restored from the backups"),
+  RECOVER("majority lost and recovered");
 
   private final String words;
 
@@ -36,7 +49,20 @@ public enum Fault {
 
   /** Whether it is told apart from the loss of a majority only in a group that is whole. */
   boolean needsWholeGroup() {
-    return changesMembers() || this == LOSE_DIRECTORY || this == OLD_DIRECTORY;
+    return switch (this) {
+      case KILL, KILL_ALL, PAUSE, RESTART, ISOLATE, MUTE, DEAF, SLOW, FULL_DISK, MOVE -> false;
+      default -> true;
+    };
+  }
+
+  /** Whether a new cluster takes the place of the old one, whose clients must stop before. */
+  boolean endsCluster() {
+    return this == RESTORE || this == RECOVER;
+  }
+
+  /** Whether it needs hosts that can delay fsync. */
+  boolean delaysFsync() {
+    return this == HANGING_DISK || this == SLOW_DISK;
   }
 
   @Override

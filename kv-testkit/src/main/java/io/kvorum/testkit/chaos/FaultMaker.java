@@ -1,29 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.chaos;
 
+import io.kvorum.testkit.powerloss.SlowDiskHosts;
 import io.kvorum.testkit.process.ProcessCluster;
 import io.kvorum.testkit.process.RelayedHosts;
-import io.kvorum.testkit.process.ReplicaProcess;
 import io.kvorum.testkit.process.ReplicaProcessException;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.Objects;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes faults in a running group, and mends them. When something does not come back in time, an
  * IllegalStateException tells what. One thread.
  */
 final class FaultMaker {
-
-  /* On a busy machine a process may start for half a minute, and elections fail for want of time. */
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(5);
-  private static final Duration CHANGE = Duration.ofSeconds(20);
-  private static final Duration QUESTION = Duration.ofSeconds(2);
-  private static final long POLL_MILLIS = 20;
 
   /* Writes go on within so long after a replica is killed; a leader is elected within the other. */
   private static final long ACKNOWLEDGED_MILLIS = 1_000;
@@ -34,26 +30,42 @@ final class FaultMaker {
 
   private final ProcessCluster cluster;
   private final RelayedHosts hosts;
+  private final @Nullable SlowDiskHosts disks;
+  private final Operator operator;
+  private final Nodes nodes;
 
-  FaultMaker(ProcessCluster cluster, RelayedHosts hosts) {
+  /**
+   * @param disks null if no step delays fsync
+   */
+  FaultMaker(
+      ProcessCluster cluster,
+      RelayedHosts hosts,
+      @Nullable SlowDiskHosts disks,
+      Operator operator) {
     this.cluster = cluster;
     this.hosts = hosts;
+    this.disks = disks;
+    this.operator = operator;
+    this.nodes = new Nodes(cluster);
   }
 
   /** To whom this happens: a member, or the host of one that is to come. */
-  String victim(Step step) {
+  String victim(Step step) throws InterruptedException {
     if (step.fault() == Fault.ADD) {
-      return spareHost();
+      return operator.spareHost();
     }
     List<String> ids = cluster.ids();
-    return step.victim() < 0 ? cluster.awaitLeader() : ids.get(step.victim() % ids.size());
+    return step.victim() < 0
+        ? nodes.insist(cluster.awaitLeader(), "LEADER", Integer.toString(step.victim()))
+        : ids.get(step.victim() % ids.size());
   }
 
   /** Makes the fault, and mends it. */
-  void make(Step step, String victim) throws InterruptedException {
-    if (step.fault().needsWholeGroup()) {
-      awaitWhole();
+  void make(Step step, String victim) throws IOException, InterruptedException {
+    if (step.fault().needsWholeGroup() || step.lasts()) {
+      nodes.awaitWhole();
     }
+    int size = cluster.ids().size();
     Thread killer = new Thread(() -> killLeader(victim, step.millis() / 4), "kills the leader");
     if (step.killsLeader()) {
       killer.start();
@@ -61,7 +73,7 @@ final class FaultMaker {
     switch (step.fault()) {
       case KILL -> {
         cluster.kill(victim);
-        sleep(step);
+        endure(step, victim);
         cluster.restart(victim);
       }
       case KILL_ALL -> {
@@ -71,7 +83,7 @@ final class FaultMaker {
       }
       case PAUSE -> {
         cluster.pause(victim);
-        sleep(step);
+        endure(step, victim);
         cluster.resume(victim);
       }
       case RESTART -> {
@@ -80,65 +92,145 @@ final class FaultMaker {
       }
       case ISOLATE -> {
         hosts.isolate(victim);
-        healAfter(step);
+        healAfter(step, victim);
       }
       case MUTE -> {
         cluster.others(victim).forEach(other -> hosts.cut(victim, other));
-        healAfter(step);
+        healAfter(step, victim);
       }
       case DEAF -> {
         cluster.others(victim).forEach(other -> hosts.cut(other, victim));
-        healAfter(step);
+        healAfter(step, victim);
       }
       case SLOW -> {
         hosts.slow(victim, 1 + step.millis() % MOST_DELAY_MILLIS);
-        healAfter(step);
+        sleep(step);
+        hosts.heal();
       }
       case FULL_DISK -> {
         cluster.restart(victim, NO_ROOM);
-        sleep(step);
+        offerLead(victim);
+        endure(step, victim);
         cluster.restart(victim);
       }
-      case LOSE_DIRECTORY ->
+      case LOSE_DIRECTORY -> {
+        if (operator.isLoneFounder(victim)) {
+          operator.exchangeDisk(victim); // the manual demands that the others run
+        } else {
           loseMemory(victim, step, () -> Directories.delete(cluster.directory(victim)));
-      case OLD_DIRECTORY -> putOlderDirectoryBack(victim, step);
-      case ADD -> add(victim);
-      case REMOVE -> remove(victim);
-      case REPLACE -> {
-        String spare = spareHost(); // not the victim, which is still a member
-        cluster.kill(victim);
-        remove(victim);
-        add(spare);
+        }
       }
-      case MOVE -> {
-        cluster.stop(victim);
-        hosts.move(victim);
-        cluster.restart(victim);
+      case OLD_DIRECTORY -> putOlderDirectoryBack(victim, step);
+      case ADD -> {
+        if (step.killsLeader()) {
+          operator.add(victim);
+        } else {
+          operator.addByCall(victim);
+        }
+      }
+      case REMOVE -> operator.remove(victim);
+      case REPLACE -> {
+        String spare = operator.spareHost(); // not the victim, which is still a member
+        cluster.kill(victim);
+        operator.remove(victim);
+        operator.add(spare);
+      }
+      case MOVE -> operator.move(victim);
+      case HANGING_DISK -> delayFsync(step, victim, Long.MAX_VALUE);
+      case SLOW_DISK -> delayFsync(step, victim, Nodes.BRIEF.toMillis() + step.millis() / 4);
+      case SILENCE -> {
+        (step.lasts() ? cluster.ids() : List.of(victim)).forEach(hosts::silence);
+        nodes.awaitWrites(cluster.ids());
+      }
+      case FLIP_BIT -> flipBit(victim, new Random(step.millis()));
+      case TRANSFER -> nodes.insist(cluster.others(victim).get(0), "LEAD");
+      case ROLLING_RESTART -> operator.restartInTurn();
+      case NEW_DISKS -> {
+        for (String id : cluster.ids()) {
+          operator.exchangeDisk(id);
+        }
+      }
+      case NEW_HOSTS -> {
+        for (String id : cluster.ids()) {
+          operator.exchangeHost(id, operator.spareHost());
+        }
+      }
+      case NEW_AUTHORITY -> {
+        operator.changeAuthority();
+        cluster.restart(victim); // only new connections use the new files
+        nodes.awaitWrites(cluster.ids());
+      }
+      case ENABLE_TLS -> operator.enableTls();
+      case MOVE_KEYS -> {
+        List<String> accounts = Transfers.accounts();
+        nodes.insist(
+            victim,
+            "MOVE-KEYS",
+            accounts.get((int) (step.millis() % accounts.size())),
+            ColdValue.KEY + "~");
+      }
+      case RESTORE -> {
+        operator.restore(victim);
+        operator.growTo(size);
+      }
+      case RECOVER -> {
+        operator.recover(victim);
+        operator.growTo(size);
       }
     }
     killer.join();
   }
 
-  /** Waits until all members run, know each other, and hold what the group had committed. */
-  void awaitWhole() throws InterruptedException {
-    String leader = cluster.awaitLeader();
-    long index = cluster.process(leader).status().applied().index();
-    for (String id : cluster.ids()) {
-      await(id + " is back with all entries", () -> areWell() && hasApplied(id, index));
-      await(id + " counts again", () -> Directories.isAdmitted(cluster.directory(id)));
-      await(id + " knows the members", () -> members(id).equals(Set.copyOf(cluster.ids())));
+  private void delayFsync(Step step, String id, long millis) throws InterruptedException {
+    Objects.requireNonNull(disks).slow(id, millis);
+    sleep(step);
+    nodes.awaitWrites(cluster.others(id), Nodes.BRIEF); // quicker than one such fsync
+    disks.heal();
+  }
+
+  /* A start has cost the node its lead. It may refuse to lead again, or hand over. */
+  private void offerLead(String id) {
+    try {
+      nodes.ask(id, Nodes.BRIEF, "LEAD");
+    } catch (ReplicaProcessException e) {
+      // Refused.
     }
   }
 
-  private void add(String id) throws InterruptedException {
-    Directories.delete(cluster.directory(id));
-    await(id + " joins", () -> done(() -> cluster.join(id)));
-    await(id + " is a member", () -> members(cluster.awaitLeader()).contains(id));
+  /* The replica mends the file by itself. If a read meets the damage first, it stops. */
+  private void flipBit(String id, Random random) throws IOException, InterruptedException {
+    Path directory = cluster.directory(id);
+    nodes.insist(id, "CHECKPOINT");
+    // Those of checkpoints are complete, and most are links to the files of a store.
+    List<Path> tables =
+        Directories.files(directory, ".*[.]sst").stream()
+            .filter(file -> directory.relativize(file).toString().contains("/sm/"))
+            .toList();
+    List<Path> files =
+        random.nextInt(3) == 0 || tables.isEmpty() ? operator.cold().parts(directory) : tables;
+    FlippedBit bit;
+    try {
+      bit = FlippedBit.in(files.get(random.nextInt(files.size())), random);
+    } catch (NoSuchFileException e) { // a newer checkpoint has taken its place
+      bit = FlippedBit.in(operator.cold().parts(directory).get(0), random);
+    }
+    awaitRepair(id, bit);
   }
 
-  private void remove(String id) throws InterruptedException {
-    await(id + " is removed", () -> done(() -> cluster.remove(id, CHANGE)));
-    Directories.delete(cluster.directory(id));
+  private void awaitRepair(String id, FlippedBit bit) throws InterruptedException {
+    nodes.awaitWrites(cluster.others(id));
+    Patience.await(
+        id + " finds " + bit,
+        () ->
+            hasStopped(id)
+                || (!bit.isIn(cluster.directory(id)) && nodes.ask(id, "READY").isEmpty()));
+    if (hasStopped(id)) {
+      operator.exchangeDisk(id);
+    }
+  }
+
+  private boolean hasStopped(String id) {
+    return !nodes.ask(id, "STOPPED").isEmpty();
   }
 
   /* Somebody must have seen that the replica went on since: nobody else can know it. */
@@ -150,7 +242,7 @@ final class FaultMaker {
     cluster.restart(id);
     for (String other : cluster.others(id)) {
       Path seen = cluster.directory(other);
-      await(other + " meets " + id, () -> Directories.hasMet(seen, id, directory));
+      Patience.await(other + " meets " + id, () -> Directories.hasMet(seen, id, directory));
     }
     loseMemory(
         id,
@@ -199,82 +291,19 @@ final class FaultMaker {
     }
   }
 
-  private void healAfter(Step step) throws InterruptedException {
+  private void endure(Step step, String victim) throws InterruptedException {
     sleep(step);
+    if (step.lasts()) {
+      nodes.awaitWrites(cluster.others(victim));
+    }
+  }
+
+  private void healAfter(Step step, String victim) throws InterruptedException {
+    endure(step, victim);
     hosts.heal();
   }
 
   private static void sleep(Step step) throws InterruptedException {
     TimeUnit.MILLISECONDS.sleep(step.millis());
-  }
-
-  private String spareHost() {
-    List<String> members = cluster.ids();
-    return hosts.addresses().keySet().stream()
-        .filter(id -> !members.contains(id))
-        .findFirst()
-        .orElseThrow(() -> new IllegalStateException("no host is left"));
-  }
-
-  private boolean areWell() {
-    return cluster.ids().stream().allMatch(this::isWell);
-  }
-
-  /*
-   * A replica on an older directory may find out late, and asks to be started again. Whatever else
-   * stops one is a broken promise.
-   */
-  private boolean isWell(String id) {
-    String failure = answer(id, "FAILURE");
-    if (failure.contains("is an older copy")) {
-      cluster.restart(id);
-      return false;
-    } else if (failure.length() > 1) {
-      throw new AssertionError(id + " has stopped: " + failure);
-    }
-    return !failure.isEmpty();
-  }
-
-  /* Empty if there is none yet. */
-  private String answer(String id, String question) {
-    try {
-      return cluster.process(id).ask(question, QUESTION);
-    } catch (ReplicaProcessException e) {
-      return "";
-    }
-  }
-
-  private boolean hasApplied(String id, long index) {
-    try {
-      ReplicaProcess.Status status = cluster.process(id).status();
-      return status.applied().index() >= index && status.leader().isPresent();
-    } catch (ReplicaProcessException e) {
-      return false; // it does not answer yet
-    }
-  }
-
-  private Set<String> members(String id) {
-    return Set.of(answer(id, "MEMBERS").split(" ", -1));
-  }
-
-  /* What failed is tried again, as an operator would; only its end counts. */
-  private static boolean done(Runnable change) {
-    try {
-      change.run();
-      return true;
-    } catch (ReplicaProcessException e) {
-      return false;
-    }
-  }
-
-  private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + PATIENCE_NANOS;
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - end > 0) {
-        throw new IllegalStateException(
-            "waited " + TimeUnit.NANOSECONDS.toSeconds(PATIENCE_NANOS) + " s until " + what);
-      }
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
   }
 }

@@ -50,7 +50,7 @@ final class FaultPlan implements Iterator<Step> {
     members += fault == Fault.ADD ? 1 : fault == Fault.REMOVE ? -1 : 0;
     int victim = random.nextInt(2 * MOST) - MOST; // half of the time the leader
     long millis = SHORTEST_MILLIS + random.nextInt(MORE_MILLIS);
-    boolean killsLeader = random.nextBoolean();
-    return new Step(fault, victim, millis, killsLeader && fault.changesMembers());
+    boolean isHarder = random.nextBoolean();
+    return new Step(fault, victim, millis, isHarder && fault.changesMembers(), isHarder);
   }
 }

@@ -27,6 +27,8 @@ final class Replicas {
           "WriteConflictException",
           "KeyLockedException",
           "DiskFullException",
+          "LockLostException",
+          "StoreCorruptException",
           "StoreFailedException");
 
   private static final Set<String> UNKNOWN = Set.of("", "OutcomeUnknownException");

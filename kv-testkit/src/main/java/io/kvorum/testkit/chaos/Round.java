@@ -22,11 +22,17 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class Round implements AutoCloseable {
 
+  /** The key that a round writes before its watches begin, with an empty value. */
+  static final String FIRST = "first";
+
   private static final int WRITERS = 5;
   private static final int WATCHES = 2;
-  private static final int CLIENTS = WRITERS + WATCHES + 3;
+  private static final int CLIENTS = WRITERS + WATCHES + 7;
+  private static final long REST_MILLIS = 400;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration CALM = Duration.ofSeconds(30);
+
+  /** The timeout of a call while nothing is harmed. */
+  static final Duration CALM = Duration.ofSeconds(30);
 
   private final ProcessCluster cluster;
   private final String prefix;
@@ -37,11 +43,15 @@ final class Round implements AutoCloseable {
   private final Clients clients;
   private final List<RovingWatch> watches = new ArrayList<>();
   private final Uploads uploads;
+  private final Mirrors mirrors;
+  private final boolean sharded;
 
   /**
    * @param number of the round, for the names of its keys
    * @param callsPerSecond at most, of all clients together
    * @param leases whether to read by lease too, as {@link RandomClient} says
+   * @param sharded whether the store has several groups, all of which wait for a read of the
+   *     accounts
    */
   Round(
       ProcessCluster cluster,
@@ -49,20 +59,23 @@ final class Round implements AutoCloseable {
       long seed,
       int callsPerSecond,
       Pauses pauses,
-      boolean leases) {
+      boolean leases,
+      boolean sharded) {
     this.cluster = cluster;
     this.prefix = "round" + number + "/";
     this.seeds = new Random(seed + number);
     this.pauses = pauses;
     this.leases = leases;
+    this.sharded = sharded;
     this.clients = new Clients(CLIENTS, callsPerSecond, pauses);
     this.uploads = new Uploads(prefix + "large/", replicas(), random());
+    this.mirrors = new Mirrors(prefix, replicas());
   }
 
   /** Lets the clients begin. */
   void begin() {
     RecordingKv first = recording("first", cluster.awaitLeader());
-    long start = first.put((history() + "first").getBytes(UTF_8), new byte[0]).timestamp();
+    long start = first.put((history() + FIRST).getBytes(UTF_8), new byte[0]).timestamp();
     AtomicLong values = new AtomicLong();
     pauses.rest();
     for (int i = 0; i < WRITERS; i++) {
@@ -83,9 +96,21 @@ final class Round implements AutoCloseable {
       watches.add(watch);
       clients.begin(watch);
     }
-    clients.begin(new Transfers(replicas(), random()));
+    clients.begin(new Transfers(replicas(), random()), sharded ? REST_MILLIS : 0);
     clients.begin(new Expiring(prefix + "expires/", replicas(), random()));
     clients.begin(uploads);
+    clients.begin(mirrors, REST_MILLIS);
+    GuardedCounter counter = new GuardedCounter(prefix + "guarded/");
+    for (Replicas rival : List.of(replicas(), replicas())) {
+      clients.begin(() -> counter.raise(rival), REST_MILLIS);
+    }
+    Replicas holder = new Replicas(cluster, () -> cluster.ids().get(0), TIMEOUT);
+    clients.begin(() -> holder.ask("HOLD", "").isEmpty(), REST_MILLIS);
+  }
+
+  /** Lets a further client work until the round ends. */
+  void add(Client client) {
+    clients.begin(client, REST_MILLIS);
   }
 
   /** Whether a client has seen a broken promise; {@link #end} tells which. */
@@ -104,8 +129,9 @@ final class Round implements AutoCloseable {
       // So that an acknowledged write which was lost has somebody to miss it.
       var unused = recording("end-" + id, id).scan(RandomClient.range(history()), 100);
       Transfers.check(cluster.kv(id, CALM));
+      mirrors.check(new Replicas(cluster, () -> id, CALM));
     }
-    uploads.checkAll();
+    uploads.checkAll(new Replicas(cluster, random(), CALM));
     long last =
         recording("last", cluster.awaitLeader())
             .put((history() + "last").getBytes(UTF_8), new byte[0])
@@ -119,6 +145,7 @@ final class Round implements AutoCloseable {
         .isEmpty()) {
       throw new AssertionError("a deleted prefix has keys: " + prefix);
     }
+    var unusedMirrored = kv.deletePrefix(ServiceWords.MIRRORED.getBytes(UTF_8));
     return history;
   }
 
@@ -132,8 +159,9 @@ final class Round implements AutoCloseable {
     clients.close();
   }
 
+  /* These few keys outlive the round, for restores to be compared with. */
   private String history() {
-    return prefix + "history/";
+    return "rounds/" + prefix;
   }
 
   private RecordingKv recording(String client, String replica) {

@@ -9,5 +9,12 @@ package io.kvorum.testkit.chaos;
  *     their count
  * @param millis how long it lasts, where it does
  * @param killsLeader whether the leader is killed while it is under way
+ * @param lasts whether the harm to one replica goes on until all others have written
  */
-record Step(Fault fault, int victim, long millis, boolean killsLeader) {}
+record Step(Fault fault, int victim, long millis, boolean killsLeader, boolean lasts) {
+
+  /** One that is mended after its time. */
+  Step(Fault fault, int victim, long millis, boolean killsLeader) {
+    this(fault, victim, millis, killsLeader, false);
+  }
+}

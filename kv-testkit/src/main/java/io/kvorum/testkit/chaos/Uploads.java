@@ -19,7 +19,7 @@ final class Uploads implements Client {
   private static final int MOST_BYTES = 8 << 20; // half of them go beside the log
 
   /* Replicas read what they hold at each start, and these are most of it. */
-  private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /** One that was acknowledged. */
   private record Upload(String key, int length) {
@@ -57,21 +57,21 @@ final class Uploads implements Client {
     try {
       String unused = replicas.ask("PUT-LARGE", upload.words());
     } catch (UnavailableException | OutcomeUnknownException e) {
-      check(upload, true);
+      check(replicas, upload, true);
       throw e;
     }
     kept.add(upload);
-    check(upload, false);
+    check(replicas, upload, false);
     return true;
   }
 
   /** Looks for all that must be there. */
-  void checkAll() {
-    kept.forEach(upload -> check(upload, false));
+  void checkAll(Replicas at) {
+    kept.forEach(upload -> check(at, upload, false));
   }
 
-  private void check(Upload upload, boolean mayBeAbsent) {
-    String found = replicas.ask("CHECK-LARGE", upload.words());
+  private static void check(Replicas at, Upload upload, boolean mayBeAbsent) {
+    String found = at.ask("CHECK-LARGE", upload.words());
     if (!found.equals("same") && !(found.equals("absent") && mayBeAbsent)) {
       throw new AssertionError(
           "the large value " + upload.key() + " of " + upload.length() + " bytes: " + found);

@@ -13,14 +13,23 @@
  *   <li>the sum of all accounts, between which money was transferred;
  *   <li>large values: each whole, or not there;
  *   <li>values that expire: there before their time, and gone after it;
+ *   <li>a counter that is raised under a lock: no count is written twice;
+ *   <li>the mirror of each replica, which shows each acknowledged change;
  *   <li>the hashes of all replicas, which must be equal.
  * </ul>
  *
- * At the end of the run the replicas are closed, each must have given back all native handles, and
- * each data directory is checked as {@code kv check} does.
+ * Progress is judged while the faults last. With one replica harmed, each of the others must write
+ * within 90 seconds. A holder whose writes are acknowledged must keep its lock. A node that says it
+ * is ready must hold the bytes of large values.
  *
- * <p>The seed decides which faults are made, in which order, on which replica, and for how long. It
- * does not decide at which moment of the group's work they hit.
+ * <p>At the end of the run the replicas are closed, each must have given back all native handles,
+ * and each data directory is checked as {@code kv check} does. The kept backups are checked too. A
+ * random moment and the newest one are restored and compared with the histories. Then the backups
+ * are damaged: what passes the check must still restore.
+ *
+ * <p>The seed decides the {@link io.kvorum.testkit.chaos.ChaosSetup}, and which faults are made, in
+ * which order, on which replica, and for how long. It does not decide at which moment of the
+ * group's work they hit.
  */
 @NullMarked
 package io.kvorum.testkit.chaos;

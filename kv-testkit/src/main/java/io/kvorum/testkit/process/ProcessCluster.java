@@ -55,7 +55,7 @@ public final class ProcessCluster implements AutoCloseable {
   private final Path folder;
   private final Hosts hosts;
   private final String mainClass;
-  private final List<String> settings;
+  private volatile List<String> settings;
   private final ConcurrentMap<String, ReplicaProcess> processes = new ConcurrentHashMap<>();
 
   /* The members, each with those that its settings name; with none if it has joined. */
@@ -99,13 +99,7 @@ public final class ProcessCluster implements AutoCloseable {
     ProcessCluster cluster = new ProcessCluster(folder, hosts, mainClass, settings);
     try {
       Files.createDirectories(folder);
-      Set<String> founders =
-          hosts.addresses().keySet().stream().limit(replicas).collect(Collectors.toSet());
-      for (String id : founders) {
-        cluster.members.put(id, founders);
-        cluster.processes.put(id, ReplicaProcess.start(cluster.spec(id)));
-      }
-      cluster.processes.values().forEach(ReplicaProcess::awaitReady);
+      cluster.startGroup(hosts.addresses().keySet().stream().limit(replicas).toList());
       return cluster;
     } catch (IOException e) {
       cluster.close();
@@ -247,6 +241,23 @@ public final class ProcessCluster implements AutoCloseable {
     processes.put(id, process);
     process.awaitReady();
     members.put(id, Set.of());
+  }
+
+  /** Replaces the settings for all later starts. */
+  public void settings(List<String> later) {
+    settings = List.copyOf(later);
+  }
+
+  /**
+   * Kills all replicas, and starts these as the members of a new group, for example one on a
+   * directory that was restored. Waits until they run. Others can {@link #join} them.
+   */
+  public void startGroup(List<String> founders) {
+    processes.values().forEach(ReplicaProcess::kill);
+    founders.forEach(id -> members.put(id, Set.copyOf(founders)));
+    members.keySet().retainAll(founders);
+    startAgain(founders);
+    founders.forEach(this::awaitReady);
   }
 
   /** Has a replica removed by the others, and kills what is left of it. */

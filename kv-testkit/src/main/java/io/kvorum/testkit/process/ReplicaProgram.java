@@ -21,8 +21,10 @@ import java.util.function.UnaryOperator;
  *
  * <pre>
  * sync=mode  election=minMillis-maxMillis  reserve=bytes  budget=bytes  checkpoint=bytes
- * retention=millis
+ * retention=millis  cluster=name  seeds=addresses
  * </pre>
+ *
+ * <p>Seeds take the place of the other replicas that the group names.
  *
  * <p>A program of your own can {@link #run} a replica in its own way, and answer words of its own.
  *
@@ -31,6 +33,7 @@ import java.util.function.UnaryOperator;
 public final class ReplicaProgram {
 
   static final String JOIN = "join:";
+  private static final String SEEDS = "seeds=";
 
   /* The members may just be starting, too, on a busy machine. */
   private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
@@ -77,7 +80,11 @@ public final class ReplicaProgram {
         KvNode.builder()
             .dataDir(Path.of(arguments[2]))
             .insecureTransport(); // the hosts of a test may be other than loopback
-    if (arguments[1].startsWith(JOIN)) {
+    if (Arrays.stream(arguments).skip(3).anyMatch(setting -> setting.startsWith(SEEDS))) {
+      builder
+          .peer(arguments[0], ownAddress(arguments[0], arguments[1]))
+          .requestTimeout(JOIN_TIMEOUT);
+    } else if (arguments[1].startsWith(JOIN)) {
       String[] addresses = arguments[1].substring(JOIN.length()).split(",", 2);
       builder.peer(arguments[0], addresses[0]).join(addresses[1]).requestTimeout(JOIN_TIMEOUT);
     } else {
@@ -85,6 +92,15 @@ public final class ReplicaProgram {
     }
     Arrays.stream(arguments).skip(3).forEach(setting -> set(builder, setting));
     return builder;
+  }
+
+  private static String ownAddress(String id, String group) {
+    String mark = group.startsWith(JOIN) ? JOIN : id + "=";
+    return Arrays.stream(group.split(",", -1))
+        .filter(member -> member.startsWith(mark))
+        .findFirst()
+        .orElseThrow(() -> new InvalidArgumentException(id + " is not in the group " + group))
+        .substring(mark.length());
   }
 
   private static void set(KvNode.Builder builder, String setting) {
@@ -102,6 +118,8 @@ public final class ReplicaProgram {
                   StoreOptions.defaults().withMemoryBudget(Long.parseLong(parts[1])));
           case "checkpoint" -> builder.checkpointBytes(Long.parseLong(parts[1]));
           case "retention" -> builder.retention(millis(parts[1]));
+          case "seeds" -> builder.seeds(parts[1]);
+          case "cluster" -> builder.cluster(parts[1]);
           default -> throw new InvalidArgumentException("no setting: " + setting);
         };
   }

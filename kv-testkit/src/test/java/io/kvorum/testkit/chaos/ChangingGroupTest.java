@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -71,10 +73,23 @@ class ChangingGroupTest {
   }
 
   private void check(int replicas, Step... steps) {
-    ChaosOptions options = new ChaosOptions(folder, Duration.ofMinutes(10), 1, CALLS_PER_SECOND);
+    ChaosOptions options =
+        new ChaosOptions(
+            folder,
+            Duration.ofMinutes(10),
+            1,
+            CALLS_PER_SECOND,
+            Stream.of(steps).map(Step::fault).collect(Collectors.toSet()));
     String program = ChaosReplica.class.getName();
     ChaosReport report =
-        new Chaos(options, replicas, program, List.of(steps).iterator(), System.out::println).run();
+        new Chaos(
+                options,
+                ChaosSetup.PLAIN,
+                replicas,
+                program,
+                List.of(steps).iterator(),
+                System.out::println)
+            .run();
     assertThat(report.problem()).as("in %s", folder).isEmpty();
     assertThat(report.faults().values().stream().mapToInt(n -> n).sum()).isEqualTo(steps.length);
     assertThat(report.undecided()).isZero();

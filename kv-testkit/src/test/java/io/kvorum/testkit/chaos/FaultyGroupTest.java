@@ -29,7 +29,7 @@ class FaultyGroupTest {
     long seed = Seeds.of(FaultyGroupTest.class);
     Duration time = Duration.ofSeconds(8L * EFFORT);
     // javadoc: Chaos
-    Set<Fault> faults = EnumSet.allOf(Fault.class);
+    Set<Fault> faults = EnumSet.range(Fault.KILL, Fault.MOVE);
     ChaosOptions options = new ChaosOptions(folder, time, seed, 300, faults); // calls a second
     ChaosReport report = Chaos.run(options, System.out::println);
     report.lines().forEach(System.out::println);

@@ -9,6 +9,7 @@ import io.kvorum.testkit.process.Hosts;
 import io.kvorum.testkit.process.NamespaceHosts;
 import io.kvorum.testkit.process.ProcessCluster;
 import io.kvorum.testkit.process.RelayedHosts;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +36,7 @@ class FaultyGroupsTest {
   Path folder;
 
   private interface Faults {
-    void happen(ProcessCluster cluster, GroupsRound round) throws InterruptedException;
+    void happen(ProcessCluster cluster, GroupsRound round) throws IOException, InterruptedException;
   }
 
   /** What was sent to a node that is cut off arrives later. */
@@ -49,7 +50,8 @@ class FaultyGroupsTest {
         GroupsReplica.class,
         hosts,
         (cluster, round) -> {
-          FaultMaker maker = new FaultMaker(cluster, hosts);
+          FaultMaker maker =
+              new FaultMaker(cluster, hosts, null, new Operator(cluster, hosts, ChaosSetup.PLAIN));
           for (int i = 0; i < EFFORT * KINDS.size(); i++) {
             round.work();
             Fault kind = KINDS.get(i % KINDS.size());
@@ -105,7 +107,7 @@ class FaultyGroupsTest {
   }
 
   private void judge(long seed, Class<?> program, Hosts hosts, Faults faults)
-      throws InterruptedException {
+      throws IOException, InterruptedException {
     Path own = folder.resolve("nodes" + seed);
     try (ProcessCluster cluster =
             ProcessCluster.start(own, hosts, 3, program.getName(), Chaos.SETTINGS);

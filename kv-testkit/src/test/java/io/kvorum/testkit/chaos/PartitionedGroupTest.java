@@ -52,7 +52,7 @@ class PartitionedGroupTest {
     try (ProcessCluster cluster = ProcessCluster.start(folder, hosts, 3, program, Chaos.SETTINGS)) {
       cluster.awaitEveryLog();
       Transfers.open(cluster.kv(cluster.awaitLeader(), TIMEOUT));
-      try (Round round = new Round(cluster, 1, seed, CALLS_PER_SECOND, new Pauses(), true)) {
+      try (Round round = new Round(cluster, 1, seed, CALLS_PER_SECOND, new Pauses(), true, false)) {
         round.begin();
         for (int i = 0; i < FAULTS; i++) {
           calm();

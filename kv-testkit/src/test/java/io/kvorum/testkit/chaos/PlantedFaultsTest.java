@@ -40,7 +40,9 @@ class PlantedFaultsTest {
           new ChaosOptions(own, Duration.ofSeconds(30), seed, CALLS_PER_SECOND, Set.of(fault));
       FaultPlan plan = new FaultPlan(seed, REPLICAS, options.faults());
       ChaosReport report =
-          new Chaos(options, REPLICAS, program.getName(), plan, System.out::println).run();
+          new Chaos(
+                  options, ChaosSetup.PLAIN, REPLICAS, program.getName(), plan, System.out::println)
+              .run();
       System.out.println("seed " + seed + ": " + report.problem().orElse("nothing found"));
       if (report.problem().isPresent()) {
         return report.problem();

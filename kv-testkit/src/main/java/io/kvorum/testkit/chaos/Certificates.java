@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.chaos;
+
+import io.kvorum.raft.TlsOptions;
+import io.kvorum.testkit.process.Hosts;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The TLS files of all hosts, made with {@code openssl} as the guide shows. One thread. */
+final class Certificates {
+
+  private static final String NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
+  private static final String TRUSTED = "ca.pem";
+  private static final long COMMAND_SECONDS = 60;
+
+  private final Path folder;
+  private final List<String> hosts;
+  private int authority; // the number of the newest
+
+  Certificates(Path folder, Collection<String> hosts) {
+    this.folder = folder;
+    this.hosts = List.copyOf(hosts);
+  }
+
+  static boolean canBeMade() {
+    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+        .anyMatch(directory -> new File(directory, "openssl").canExecute());
+  }
+
+  /** The settings of a host whose files lie in this folder. */
+  static TlsOptions options(Path folder, String host) {
+    return TlsOptions.pem(
+            folder.resolve(host + ".pem"), folder.resolve(host + ".key"), folder.resolve(TRUSTED))
+        .allowJoin(Hosts.names(Chaos.HOSTS).toArray(String[]::new));
+  }
+
+  /** Makes an authority, which all hosts trust beside the former one. */
+  void addAuthority() throws IOException, InterruptedException {
+    Files.createDirectories(folder);
+    authority++;
+    openssl(
+        "req -x509 %s -days 3650 -subj /CN=ca%2$d -keyout ca%2$d.key -out ca%2$d.pem",
+        NEW_KEY, authority);
+    Files.write(
+        folder.resolve(TRUSTED),
+        newestAuthority(),
+        StandardOpenOption.CREATE,
+        StandardOpenOption.APPEND);
+  }
+
+  /** Writes a key and a certificate of the newest authority over those of each host. */
+  void certify() throws IOException, InterruptedException {
+    for (String host : hosts) {
+      Files.writeString(folder.resolve("names"), "subjectAltName=DNS:" + host + "\n");
+      openssl("req -new %s -subj /CN=%2$s -keyout %2$s.key -out request", NEW_KEY, host);
+      openssl(
+          "x509 -req -in request -CA ca%1$d.pem -CAkey ca%1$d.key -CAcreateserial -days 365"
+              + " -extfile names -out %2$s.pem",
+          authority, host);
+    }
+  }
+
+  void removeOldAuthority() throws IOException {
+    Files.write(folder.resolve(TRUSTED), newestAuthority());
+  }
+
+  private byte[] newestAuthority() throws IOException {
+    return Files.readAllBytes(folder.resolve("ca" + authority + ".pem"));
+  }
+
+  private void openssl(String words, Object... values) throws IOException, InterruptedException {
+    String command = String.format(Locale.ROOT, "openssl " + words, values);
+    Path output = folder.resolve("openssl.txt");
+    Process process =
+        new ProcessBuilder(command.split(" ", -1))
+            .directory(folder.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      if (!process.waitFor(COMMAND_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+        throw new IOException(command + " has failed: " + Files.readString(output));
+      }
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+}

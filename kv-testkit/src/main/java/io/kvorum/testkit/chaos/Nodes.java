@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.chaos;
+
+import io.kvorum.testkit.process.ProcessCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Asks the nodes of a cluster how they do, and waits for them within {@link Patience}. */
+final class Nodes {
+
+  private static final Duration ORDER = Duration.ofSeconds(20);
+  private static final Duration GRACE = Duration.ofSeconds(10);
+
+  /** The timeout of a call that should not take long. */
+  static final Duration BRIEF = Duration.ofSeconds(2);
+
+  /* Many times what a fail-over takes: it tells a cluster that is stuck from a busy machine. */
+  private static final Duration PROGRESS = Duration.ofSeconds(90);
+
+  private final ProcessCluster cluster;
+
+  Nodes(ProcessCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Asks a word of {@link ChaosReplica} once. */
+  String ask(String id, String word, String... arguments) {
+    return ask(id, ORDER, word, arguments);
+  }
+
+  String ask(String id, Duration timeout, String word, String... arguments) {
+    return cluster
+        .process(id)
+        .ask(
+            word + " " + timeout.toMillis() + " " + String.join(" ", arguments),
+            timeout.plus(GRACE));
+  }
+
+  /** Asks until the node answers without an error. */
+  String insist(String id, String word, String... arguments) throws InterruptedException {
+    StringBuilder answer = new StringBuilder();
+    Patience.repeat(
+        id + " answers " + word,
+        () -> {
+          checkRuns(id);
+          answer.append(ask(id, word, arguments));
+        });
+    return answer.toString();
+  }
+
+  /** Waits for {@code ready()}, and for nothing else. */
+  void awaitReady(String id) throws InterruptedException {
+    insist(id, "READY");
+  }
+
+  /** Waits until each of these healthy nodes has written into each group. */
+  void awaitWrites(List<String> ids) throws InterruptedException {
+    awaitWrites(ids, ORDER.dividedBy(2));
+  }
+
+  /** The same with another timeout for each write. */
+  void awaitWrites(List<String> ids, Duration timeout) throws InterruptedException {
+    for (String id : ids) {
+      Patience.await(
+          id + " of the healthy majority " + ids + " writes",
+          PROGRESS,
+          () -> ask(id, timeout, "PROBE").isEmpty());
+    }
+  }
+
+  /** Waits until all members run, know each other, and hold what the group had committed. */
+  void awaitWhole() throws InterruptedException {
+    AtomicLong index = new AtomicLong();
+    Patience.repeat("the leader answers", () -> index.set(applied(cluster.awaitLeader())));
+    for (String id : cluster.ids()) {
+      Patience.await(
+          id + " is back with all entries",
+          () -> {
+            cluster.ids().forEach(this::checkRuns);
+            return applied(id) >= index.get();
+          });
+      Patience.await(id + " counts again", () -> Directories.isAdmitted(cluster.directory(id)));
+      Patience.await(id + " knows the members", () -> voters(id).equals(Set.copyOf(cluster.ids())));
+      awaitReady(id);
+    }
+  }
+
+  Set<String> voters(String id) {
+    return Set.of(ask(id, "MEMBERS").split(" ", -1));
+  }
+
+  private long applied(String id) {
+    return cluster.process(id).status().applied().index();
+  }
+
+  /*
+   * A replica on an older directory may find out late, and asks to be started again. Whatever else
+   * stops one is a broken promise.
+   */
+  private void checkRuns(String id) {
+
+    String failure = ask(id, "STOPPED");
+    if (failure.contains("is an older copy")) {
+      cluster.restart(id);
+    } else if (!failure.isEmpty()) {
+      throw new AssertionError(id + " has stopped: " + failure);
+    }
+  }
+}

@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.chaos;
+
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.Recovery;
+import io.kvorum.testkit.process.Hosts;
+import io.kvorum.testkit.process.ProcessCluster;
+import io.kvorum.testkit.process.RelayedHosts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out the procedures of the manual as they are written. Between two steps it waits for
+ * {@code ready()} of the node that it has changed, and for nothing else. One thread.
+ */
+final class Operator {
+
+  private static final Duration CHANGE = Duration.ofSeconds(20);
+
+  /* Of the network while a node gets its copy, so that a step which comes too early shows. */
+  private static final long COPY_DELAY_MILLIS = 10;
+
+  private final ProcessCluster cluster;
+  private final RelayedHosts hosts;
+  private final ChaosSetup setup;
+  private final Nodes nodes;
+  private final Certificates certificates;
+  private final KeptBackups backups;
+  private final ColdValue cold = new ColdValue();
+
+  private int generation; // of the cluster: each restore and recovery names a new one
+  private boolean hasGrown; // from one replica
+  private @Nullable String loneFounder;
+  private List<String> transport;
+
+  Operator(ProcessCluster cluster, RelayedHosts hosts, ChaosSetup setup) {
+    this.cluster = cluster;
+    this.hosts = hosts;
+    this.setup = setup;
+    this.nodes = new Nodes(cluster);
+    this.certificates =
+        new Certificates(cluster.directory(ChaosReplica.TLS), hosts.addresses().keySet());
+    this.backups = new KeptBackups(cluster, setup.isSharded());
+    this.transport = setup.hasTls() ? List.of(ChaosReplica.TLS) : List.of();
+  }
+
+  KeptBackups backups() {
+    return backups;
+  }
+
+  ColdValue cold() {
+    return cold;
+  }
+
+  /** Whether this node is started with settings that name no other one. */
+  boolean isLoneFounder(String id) {
+    return id.equals(loneFounder);
+  }
+
+  // ---- a new cluster -------------------------------------------------------------------------
+
+  /**
+   * Makes a cluster of so many nodes, by way of its origin, with the accounts and the cold value.
+   */
+  void found(int size) throws IOException, InterruptedException {
+    if (setup.hasTls()) {
+      certificates.addAuthority();
+      certificates.certify();
+    }
+    String first = spareHost();
+    switch (setup.origin()) {
+      case LISTED -> {
+        foundListed(size);
+        fill();
+      }
+      case GROWN -> foundAlone(first);
+      case RESTORED -> {
+        foundAlone(first);
+        restore(first);
+      }
+      case RECOVERED -> {
+        foundListed(size);
+        if (setup.isSharded()) { // a recovery continues the first group only
+          continueWith(first);
+          fill();
+        } else {
+          fill();
+          recover(first);
+        }
+      }
+    }
+    growTo(size);
+  }
+
+  private void foundListed(int size) throws InterruptedException {
+    configure();
+    cluster.startGroup(Hosts.names(size));
+    nodes.awaitWhole();
+  }
+
+  private void foundAlone(String id) throws InterruptedException {
+    if (setup.hasSeedList()) {
+      offline(id).init();
+    }
+    startAlone(id);
+    fill();
+  }
+
+  private void fill() throws InterruptedException {
+    String first = cluster.ids().get(0);
+    if (setup.isSharded()) {
+      String members = group(cluster.ids());
+      for (String id : cluster.ids()) {
+        nodes.insist(id, "ADD-GROUPS", members);
+      }
+      nodes.insist(first, "ROUTE-GROUPS");
+    }
+    Patience.repeat("the accounts are opened", () -> Transfers.open(cluster.kv(first, CHANGE)));
+    nodes.insist(first, "PUT-LARGE", ColdValue.WORDS);
+    cluster.ids().forEach(id -> cold.noteParts(cluster.directory(id)));
+  }
+
+  /** Loses all directories, and restores the newest state on one host. No client may write. */
+  void restore(String id) throws InterruptedException {
+    backups.catchUp();
+    loseAllBut(List.of());
+    generation++;
+    var unused = offline(id).restore(backups.folder());
+    startAlone(id);
+  }
+
+  /** Loses all other directories, and goes on with this one. No client may write. */
+  void recover(String id) throws InterruptedException {
+    nodes.awaitWhole();
+    // A recovery may lose what the survivor lacks, so let it lack nothing.
+    nodes.awaitWrites(List.of(id));
+    Patience.await(id + " holds all parts", () -> holdsParts(id));
+    continueWith(id);
+  }
+
+  private void continueWith(String id) throws InterruptedException {
+    loseAllBut(List.of(id));
+    generation++;
+    try (Recovery recovery = Recovery.open(cluster.directory(id))) {
+      recovery.begin(name(), address(id));
+    }
+    startAlone(id);
+  }
+
+  private void loseAllBut(List<String> left) {
+    cluster.ids().forEach(cluster::kill);
+    cluster.ids().stream()
+        .filter(id -> !left.contains(id))
+        .map(cluster::directory)
+        .forEach(Directories::delete);
+  }
+
+  /* This process does not know the names of the hosts; the start tells the address. */
+  private KvNode.Builder offline(String id) {
+    return KvNode.builder().dataDir(cluster.directory(id)).peer(id, "127.0.0.1:1").cluster(name());
+  }
+
+  private void startAlone(String id) throws InterruptedException {
+    hasGrown = true;
+    loneFounder = setup.hasSeedList() ? null : id;
+    configure();
+    cluster.startGroup(List.of(id));
+    nodes.awaitReady(id);
+  }
+
+  void growTo(int size) throws InterruptedException {
+    while (cluster.ids().size() < size) {
+      add(spareHost());
+    }
+  }
+
+  // ---- members -------------------------------------------------------------------------------
+
+  void add(String id) throws InterruptedException {
+    Directories.delete(cluster.directory(id));
+    Patience.repeat(id + " joins", () -> cluster.join(id));
+    completeJoin(id);
+  }
+
+  /** Starts a node with a group that names it and all members, and calls {@code addMember}. */
+  void addByCall(String id) throws InterruptedException {
+    List<String> members = new ArrayList<>(cluster.ids());
+    members.add(id);
+    Directories.delete(cluster.directory(id));
+    configure(List.of(ChaosReplica.GROUP + group(members)));
+    cluster.join(id);
+    configure();
+    nodes.insist(members.get(0), "ADD", id, address(id));
+    completeJoin(id);
+  }
+
+  private void completeJoin(String id) throws InterruptedException {
+    if (setup.isSharded()) {
+      nodes.awaitReady(id);
+      nodes.insist(id, "JOIN-GROUPS");
+    }
+    awaitCopy(id);
+  }
+
+  void remove(String id) throws InterruptedException {
+    if (cluster.process(id).isAlive()) { // a lost node leaves its further groups with the first
+      nodes.insist(cluster.others(id).get(0), "LEAVE-GROUPS", id);
+    }
+    Patience.repeat(id + " is removed", () -> cluster.remove(id, CHANGE));
+    Directories.delete(cluster.directory(id));
+    if (isLoneFounder(id)) {
+      loneFounder = null;
+    }
+  }
+
+  /** The host is lost, and one with another name takes its place. */
+  void exchangeHost(String old, String id) throws InterruptedException {
+    cluster.kill(old);
+    hosts.slow(id, COPY_DELAY_MILLIS);
+    add(id);
+    nodes.insist(id, "REPLACE", old, id, address(id));
+    remove(old); // changes no members any more
+  }
+
+  /** The node comes back with an empty disk, and is started as before. */
+  void exchangeDisk(String id) throws InterruptedException {
+    cluster.kill(id);
+    Directories.delete(cluster.directory(id));
+    hosts.slow(id, COPY_DELAY_MILLIS);
+    cluster.restart(id);
+    awaitCopy(id);
+  }
+
+  private void awaitCopy(String id) throws InterruptedException {
+    nodes.awaitReady(id);
+    if (!holdsParts(id)) {
+      throw new AssertionError(id + " is ready, and lacks parts of a large value of the cluster");
+    }
+    hosts.heal();
+  }
+
+  private boolean holdsParts(String id) {
+    return cold.parts(cluster.directory(id)).stream().allMatch(Files::exists);
+  }
+
+  void move(String id) {
+    cluster.stop(id);
+    hosts.move(id);
+    configure();
+    cluster.restart(id);
+  }
+
+  /** The steps of an upgrade. */
+  void restartInTurn() throws InterruptedException {
+    for (String id : cluster.ids()) {
+      cluster.stop(id);
+      cluster.restart(id);
+      nodes.awaitReady(id);
+    }
+  }
+
+  String spareHost() {
+    List<String> members = cluster.ids();
+    return hosts.addresses().keySet().stream()
+        .filter(id -> !members.contains(id))
+        .findFirst()
+        .orElseThrow(() -> new IllegalStateException("no host is left"));
+  }
+
+  // ---- settings ------------------------------------------------------------------------------
+
+  void changeAuthority() throws IOException, InterruptedException {
+    certificates.addAuthority();
+    certificates.certify();
+    certificates.removeOldAuthority();
+  }
+
+  /** Starts the cluster in plain text, and brings it back to TLS while it runs. */
+  void enableTls() throws InterruptedException {
+    cluster.ids().forEach(cluster::kill);
+    transport = List.of();
+    configure();
+    cluster.startAgain(cluster.ids());
+    cluster.ids().forEach(cluster::awaitReady);
+    nodes.awaitWhole();
+    for (String next : List.of(ChaosReplica.OPTIONAL_TLS, ChaosReplica.TLS)) {
+      transport = List.of(next);
+      configure();
+      restartInTurn();
+    }
+  }
+
+  private void configure() {
+    String seeds = "seeds=" + String.join(",", hosts.addresses().values());
+    configure(setup.hasSeedList() && hasGrown ? List.of(seeds) : List.of());
+  }
+
+  private void configure(List<String> start) {
+    List<String> settings = new ArrayList<>(Chaos.SETTINGS);
+    settings.add("cluster=" + name());
+    settings.addAll(transport);
+    if (setup.isSharded()) {
+      settings.add(ChaosReplica.SHARDED);
+    }
+    settings.addAll(start);
+    cluster.settings(settings);
+  }
+
+  private String group(List<String> ids) {
+    return ids.stream().map(id -> id + "=" + address(id)).collect(Collectors.joining(","));
+  }
+
+  private String name() {
+    return generation == 0 ? "kvorum" : "kvorum-" + generation;
+  }
+
+  private String address(String id) {
+    return Objects.requireNonNull(hosts.addresses().get(id));
+  }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.chaos;
+
+import static io.kvorum.testkit.chaos.ChaosReplica.order;
+import static io.kvorum.testkit.chaos.ChaosReplica.question;
+import static io.kvorum.testkit.chaos.ChaosReplica.timeout;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Routes;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvGroup;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.backup.GroupsBackup;
+import io.kvorum.raft.observe.HealthAnswer;
+import io.kvorum.testkit.process.ReplicaConversation.Question;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an operator asks of a {@link ChaosReplica}. The first argument of each word is its timeout
+ * in milliseconds.
+ *
+ * <pre>
+ *   READY                       an error with the reason, unless ready() says yes
+ *   STOPPED                     why a group of the node has stopped; empty if none has
+ *   LEADER number               of the group with this number, modulo their count
+ *   LEAD                        this node takes the lead of all groups
+ *   CHECKPOINT
+ *   ADD id address
+ *   REPLACE old id address
+ *   ADD-GROUPS members
+ *   ROUTE-GROUPS
+ *   JOIN-GROUPS
+ *   LEAVE-GROUPS id             removes that node from the further groups
+ *   MOVE-KEYS start end         to the group that does not hold the first of them
+ *   KEEP sharded                keeps backups; an error until the first one is written
+ *   END-KEEPING
+ * </pre>
+ */
+final class OperatorWords {
+
+  /** The folder of backups, beside the data directories. */
+  static final String BACKUPS = "backups";
+
+  /*
+   * Transfers and guarded writes span both groups. A recorded history lies in one, because it is
+   * judged by its timestamps.
+   */
+  private static final Routes ROUTES =
+      Routes.all("a")
+          .from(bytes("account/4"), "b")
+          .from(bytes("kvorum.lock/"), "a")
+          .from(bytes("round"), "b");
+
+  private static final Duration BACKUP_INTERVAL = Duration.ofMinutes(1);
+
+  private final Path backups;
+
+  // guarded by this
+  private @Nullable ContinuousBackup keptGroup;
+  private @Nullable GroupsBackup keptGroups;
+
+  OperatorWords(Path dataDir) {
+    this.backups = dataDir.resolveSibling(BACKUPS);
+  }
+
+  Map<String, Question> questions() {
+    Map<String, Question> all = new HashMap<>();
+    all.put("READY", order((node, words) -> checkReady(node)));
+    all.put("STOPPED", question((node, words) -> failure(node)));
+    all.put("LEADER", question(OperatorWords::leader));
+    all.put("LEAD", order(OperatorWords::lead));
+    all.put("CHECKPOINT", order((node, words) -> node.checkpoint(timeout(words))));
+    all.put("ADD", order((node, words) -> node.addMember(words[1], words[2], timeout(words))));
+    all.put(
+        "REPLACE",
+        order((node, words) -> node.replaceMember(words[1], words[2], words[3], timeout(words))));
+    all.put(
+        "ADD-GROUPS",
+        order((node, words) -> ROUTES.groups().forEach(name -> node.groups().add(name, words[1]))));
+    all.put("ROUTE-GROUPS", order((node, words) -> node.groups().route(ROUTES)));
+    all.put("JOIN-GROUPS", order((node, words) -> ROUTES.groups().forEach(node.groups()::join)));
+    all.put(
+        "LEAVE-GROUPS",
+        order(
+            (node, words) ->
+                groups(node).forEach(group -> group.removeMember(words[1], timeout(words)))));
+    all.put("MOVE-KEYS", order(OperatorWords::moveKeys));
+    all.put("KEEP", order(this::keep));
+    all.put("END-KEEPING", order((node, words) -> endKeeping()));
+    return all;
+  }
+
+  private static void checkReady(KvNode node) {
+    HealthAnswer ready = node.ready();
+    if (!ready.isYes()) {
+      throw new UnavailableException(ready.reason(), null);
+    }
+  }
+
+  private static String failure(KvNode node) {
+    return Stream.concat(
+            node.failure().stream(),
+            groups(node).stream().flatMap(group -> group.failure().stream()))
+        .findFirst()
+        .map(why -> why.toString().replaceAll("[^ -~]", " "))
+        .orElse("");
+  }
+
+  private static String leader(KvNode node, String[] words) {
+    List<KvGroup> groups = groups(node);
+    int number = Math.floorMod(Integer.parseInt(words[1]), groups.size() + 1);
+    return number == groups.size()
+        ? node.awaitLeader(timeout(words))
+        : groups.get(number).awaitLeader(timeout(words));
+  }
+
+  private static void lead(KvNode node, String[] words) {
+    node.transferLeadership(node.id(), timeout(words));
+    groups(node).forEach(group -> group.transferLeadership(node.id(), timeout(words)));
+  }
+
+  private static void moveKeys(KvNode node, String[] words) {
+    byte[] start = bytes(words[1]);
+    String other = node.groups().routes().orElseThrow().groupOf(start).equals("a") ? "b" : "a";
+    node.groups().move(KeyRange.of(start, bytes(words[2])), other, timeout(words));
+  }
+
+  private synchronized void keep(KvNode node, String[] words) {
+    if (Boolean.parseBoolean(words[1])) {
+      if (keptGroups == null) {
+        keptGroups = node.groups().keepBackups(backups, BACKUP_INTERVAL);
+      }
+      checkKept(keptGroups.reached().isPresent(), keptGroups.problem());
+    } else {
+      if (keptGroup == null) {
+        keptGroup = node.keepBackups(backups, BACKUP_INTERVAL);
+      }
+      checkKept(keptGroup.reached().isAfter(LogPosition.NONE), keptGroup.problem());
+    }
+  }
+
+  private static void checkKept(boolean hasBegun, Optional<KvException> problem) {
+    if (!hasBegun || problem.isPresent()) {
+      throw new UnavailableException(
+          problem.map(KvException::toString).orElse("nothing is kept yet"), null);
+    }
+  }
+
+  private synchronized void endKeeping() {
+    try (ContinuousBackup one = keptGroup;
+        GroupsBackup all = keptGroups) {
+      keptGroup = null;
+      keptGroups = null;
+    }
+  }
+
+  private static List<KvGroup> groups(KvNode node) {
+    return List.copyOf(node.groups().all().values());
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}
