@@ -4,6 +4,7 @@ package io.kvorum.testkit;
 import io.kvorum.api.AddressInUseException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -214,6 +215,9 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   private KvNode start(String id, KvNode.Builder builder) {
+    if (ids().size() == 1 && !Files.exists(directory(id))) {
+      builder.init(); // spares the wait for a group that would call
+    }
     KvNode node = builder.start();
     synchronized (nodes) {
       nodes.put(id, node);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.KvNode;
 import java.nio.file.Path;
@@ -44,8 +46,12 @@ public final class InitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    KvNode.Builder builder = KvNode.builder().dataDir(dir).peer(id, ANY_ADDRESS);
-    (cluster == null ? builder : builder.cluster(cluster)).init();
+    try {
+      KvNode.Builder builder = KvNode.builder().dataDir(dir).peer(id, ANY_ADDRESS);
+      (cluster == null ? builder : builder.cluster(cluster)).init();
+    } catch (InvalidArgumentException e) {
+      throw new InvalidInputException(String.valueOf(e.getMessage()));
+    }
     Terminal.of(spec).print("replica " + id + " founds its group when it starts on " + dir);
     return 0;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.recover;
 
+import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.Recovery;
 import java.io.BufferedReader;
@@ -87,6 +88,11 @@ public final class RecoverCommand implements Callable<Integer> {
       throw new IllegalStateException("not run through picocli");
     }
     PrintWriter out = command.commandLine().getOut();
+    for (Path source : valuesFrom) {
+      if (!Files.isDirectory(source)) {
+        throw new InvalidInputException("--values-from: there is no directory " + source);
+      }
+    }
     try (Recovery recovery = Recovery.open(dir)) {
       String replica = recovery.replica();
       Map<String, String> wanted = new TreeMap<>(members.isEmpty() ? recovery.members() : members);

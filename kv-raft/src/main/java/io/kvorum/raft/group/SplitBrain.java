@@ -5,6 +5,7 @@ import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.host.GroupCalls;
 import io.kvorum.raft.host.ReplicaIdentity;
 import io.kvorum.raft.server.GroupServer;
+import io.kvorum.raft.tls.Speaker;
 import java.util.Set;
 
 /**
@@ -23,8 +24,8 @@ record SplitBrain(GroupServer server, ReplicaState state, ReplicaIdentity identi
         this::stops);
   }
 
-  private boolean stops(GroupCalls.Call call) {
-    if (!isOfAnotherGroup(call)) {
+  private boolean stops(GroupCalls.Call call, Speaker speaker) {
+    if (!GroupCalls.isBelieved(speaker) || !isOfAnotherGroup(call)) {
       return false;
     }
     try {

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -39,10 +39,10 @@ public final class GroupCalls implements ServerInterceptor {
   public record Call(
       String caller, @Nullable UUID history, OptionalLong leaderTerm, List<String> addresses) {}
 
-  private record Listener(BooleanSupplier isListening, Predicate<Call> takes) {}
+  private record Listener(BooleanSupplier isListening, BiPredicate<Call, Speaker> takes) {}
 
   private final NodeSettings settings;
-  private volatile Listener listener = new Listener(() -> false, call -> false);
+  private volatile Listener listener = new Listener(() -> false, (call, speaker) -> false);
 
   GroupCalls(NodeSettings settings) {
     this.settings = settings;
@@ -54,22 +54,20 @@ public final class GroupCalls implements ServerInterceptor {
    * @param isListening asked for each message
    * @param takes returns true for a request that must not reach Ratis
    */
-  public void listen(BooleanSupplier isListening, Predicate<Call> takes) {
+  public void listen(BooleanSupplier isListening, BiPredicate<Call, Speaker> takes) {
     listener = new Listener(isListening, takes);
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    ServerCall.Listener<Q> behind = next.startCall(call, headers);
-    if (!isBelieved(Speaker.of(call.getAttributes()))) {
-      return behind;
-    }
-    return new SimpleForwardingServerCallListener<>(behind) {
+    Speaker speaker = Speaker.of(call.getAttributes());
+    return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
       public void onMessage(Q message) {
         Listener now = listener;
-        if (!now.isListening().getAsBoolean() || callIn(message).filter(now.takes()).isEmpty()) {
+        if (!now.isListening().getAsBoolean()
+            || callIn(message).filter(found -> now.takes().test(found, speaker)).isEmpty()) {
           super.onMessage(message);
         }
       }
@@ -77,7 +75,7 @@ public final class GroupCalls implements ServerInterceptor {
   }
 
   /** Whether the caller's certificate could be a member's. */
-  static boolean isBelieved(Speaker speaker) {
+  public static boolean isBelieved(Speaker speaker) {
     return !speaker.isProven() || speaker.may(Right.JOIN);
   }
 

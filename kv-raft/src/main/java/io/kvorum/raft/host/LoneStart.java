@@ -54,7 +54,8 @@ public final class LoneStart {
   /**
    * The settings with which the replica starts: the given ones, or those that join a group.
    *
-   * @throws UnavailableException if a group calls, and does not tell where it is
+   * @throws UnavailableException if a group calls, and does not tell where it is or may not be
+   *     joined
    */
   public static NodeSettings resolve(NodeSettings settings) {
     List<String> group =
@@ -67,8 +68,8 @@ public final class LoneStart {
   private List<String> listen() {
     calls.listen(
         () -> true,
-        call -> {
-          called(call.caller(), call.addresses());
+        (call, speaker) -> {
+          called(call.caller(), call.addresses(), speaker);
           return true;
         });
     long millis =
@@ -100,9 +101,10 @@ public final class LoneStart {
     return members.copy().completeOnTimeout(List.of(), millis, TimeUnit.MILLISECONDS).join();
   }
 
-  private void called(String by, List<String> addresses) {
+  /* A member need not have the right to join. Without it, it prevents a founding and no more. */
+  private void called(String by, List<String> addresses, Speaker speaker) {
     caller = by;
-    if (!addresses.isEmpty() && members.complete(addresses)) {
+    if (!addresses.isEmpty() && GroupCalls.isBelieved(speaker) && members.complete(addresses)) {
       LOG.warn(
           "{}: the data directory is empty, and {} counts this replica as a member: it joins that group at {}",
           settings.self().id(),
@@ -148,15 +150,13 @@ public final class LoneStart {
     PeerAnswer answer = new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting");
     try {
       PeerRequest request =
-          PeerGrammar.groupOf(message).isEmpty() && GroupCalls.isBelieved(speaker)
-              ? PeerGrammar.decodeRequest(message)
-              : null;
+          PeerGrammar.groupOf(message).isEmpty() ? PeerGrammar.decodeRequest(message) : null;
       if (request instanceof PeerRequest.Greeting greeting
           && greeting.remembers()
           && greeting.members().contains(settings.self().id())) {
-        called(greeting.asker(), List.of(greeting.address()));
+        called(greeting.asker(), List.of(greeting.address()), speaker);
       } else if (request instanceof PeerRequest.TermProbe probe && !probe.asker().isEmpty()) {
-        called(probe.asker(), List.of());
+        called(probe.asker(), List.of(), speaker);
       }
     } catch (IOException e) {
       answer = new PeerAnswer.Refused(Refusal.INVALID, String.valueOf(e.getMessage()));
