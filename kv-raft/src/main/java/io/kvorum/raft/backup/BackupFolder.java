@@ -82,7 +82,7 @@ public final class BackupFolder {
   /**
    * Reads every file of one backup, parts of large values too, and every record of the store in it.
    *
-   * @throws StoreCorruptException naming the first file that was cut, changed or lost
+   * @throws io.kvorum.api.StoreCorruptException naming the first file that was cut, changed or lost
    */
   public static StoreCheck.Report check(Path backup) {
     ArgumentChecks.notNull(backup, "backup");
