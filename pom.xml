@@ -231,10 +231,9 @@
         <executions>
           <execution>
             <id>test-rules</id>
-            <goals><goal>add-test-source</goal><goal>add-test-resource</goal></goals>
+            <goals><goal>add-test-source</goal></goals>
             <configuration>
               <sources><source>../test-rules/java</source></sources>
-              <resources><resource><directory>../test-rules/resources</directory></resource></resources>
             </configuration>
           </execution>
         </executions>
@@ -269,6 +268,10 @@
           <forkCount>${kvorum.testJvms}</forkCount>
           <argLine>${kvorum.testJvm} ${surefire.extraArgs}</argLine>
           <trimStackTrace>false</trimStackTrace>
+          <!-- Not copied as resources: they would replace a module's own lists of services. -->
+          <additionalClasspathElements>
+            <element>${project.basedir}/../test-rules/resources</element>
+          </additionalClasspathElements>
           <systemPropertyVariables>
             <kvorum.effort>${kvorum.effort}</kvorum.effort>
             <kvorum.leak.detection>true</kvorum.leak.detection>
