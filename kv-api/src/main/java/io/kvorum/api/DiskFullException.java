@@ -5,8 +5,9 @@ import java.time.Duration;
 
 /**
  * The disk has less free space than the reserve, so the write was refused. Nothing was written, and
- * reads go on. When space is freed, writes are accepted again without a restart. Deletes are
- * refused too, because they need space before they free any.
+ * reads go on. When space is freed, writes are accepted again without a restart. Deletes of
+ * replicated keys may use the reserve. They need space before they free any, and are refused if
+ * that is missing.
  *
  * <p>The reserve keeps the disk from running full. A disk that is really full stops the store with
  * {@link StoreFailedException}.

@@ -366,9 +366,10 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Whether this replica's disk had less free space than the reserve when the last write looked.
-   * While that is so, writes that enter here, or that this replica would append as the leader, are
-   * refused with DiskFullException. Entries that the leader sends are still appended.
+   * Whether this replica's disk has less free space than the reserve. While that is so, writes that
+   * enter here, or that this replica would append as the leader, are refused with
+   * DiskFullException, except deletes of replicated keys. Entries that the leader sends are still
+   * appended.
    */
   public boolean isDiskLow() {
     return host.reserve().isLow();

@@ -10,6 +10,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointFile;
 import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StoreFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -137,7 +138,7 @@ final class UnfitReplicaTest {
     lead();
     Path table =
         Collections.max(
-            store.files().tables(), Comparator.comparing(file -> file.toFile().length()));
+            StoreFiles.of(store).tables(), Comparator.comparing(file -> file.toFile().length()));
     byte[] content = Files.readAllBytes(table);
     content[content.length / 2] ^= 1;
     Files.write(table, content, StandardOpenOption.WRITE);

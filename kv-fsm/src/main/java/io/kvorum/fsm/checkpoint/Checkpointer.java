@@ -87,6 +87,7 @@ public final class Checkpointer {
   /** Index of the last entry handed over. Below what the store holds, as it is being skipped. */
   private volatile long handedOver;
 
+  private volatile boolean suspended;
   private volatile boolean due; // one is being taken, or about to be
 
   // Of whose turn it is.
@@ -314,6 +315,11 @@ public final class Checkpointer {
     return CheckpointFile.newest(checkpoints, () -> paused);
   }
 
+  /** Takes no checkpoints, or does so again: one of a damaged store may stop the replica. */
+  public void suspend(boolean suspend) {
+    suspended = suspend;
+  }
+
   /** Notes a reason to verify the files soon, such as a copy of them that was refused. */
   public void doubt() {
     doubted.set(true);
@@ -366,6 +372,8 @@ public final class Checkpointer {
   private void write() throws IOException {
     if (paused) {
       throw new IOException("no checkpoint is taken while one is being installed");
+    } else if (suspended) {
+      throw new IOException("no checkpoint is taken while the store is being repaired");
     }
     LogPosition applied = store.appliedPosition();
     if (applied.index() > handedOver) { // Ratis would lose the part of the log where it reads

@@ -78,7 +78,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
   public FileUpkeep(StoreRepair repair, Scrubber scrubber, Runnable advance) {
     this.name = repair.server().self();
     this.store = repair.store();
-    this.files = store.files();
+    this.files = StoreFiles.of(store);
     this.checkpointer = repair.checkpointer();
     this.reserve = repair.reserve();
     this.repair = repair;
@@ -164,7 +164,12 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
 
   private void mend() throws IOException {
     if (finds(files.tables(), files::damage)) {
-      repair.run(() -> closed);
+      checkpointer.suspend(true);
+      try {
+        repair.run(() -> closed);
+      } finally {
+        checkpointer.suspend(false);
+      }
       LOG.warn("{}: the damaged store was replaced by a copy from another replica", name);
       renewCheckpoint();
     } else if (finds(checkpointer.files(), CheckpointFile::damage)) {

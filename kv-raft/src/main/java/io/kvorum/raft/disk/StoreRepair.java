@@ -15,6 +15,7 @@ import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.submit.DiskReserve;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StoreFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,9 +88,10 @@ public record StoreRepair(
     }
     try (RocksMvccStore second = stores.apply(scratch.resolve("store"))) {
       second.installCheckpoint(copy.resolve("store"));
-      for (Path table : second.files().tables()) { // it may have been damaged before it was hashed
+      for (Path table :
+          StoreFiles.of(second).tables()) { // it may have been damaged before it was hashed
         check(cancel);
-        Optional<String> damage = second.files().damage(table);
+        Optional<String> damage = StoreFiles.of(second).damage(table);
         if (damage.isPresent()) {
           throw new IOException(damage.get());
         }

@@ -60,6 +60,7 @@ import io.kvorum.raft.submit.Submitter;
 import io.kvorum.raft.upkeep.Upkeep;
 import io.kvorum.raft.watch.Watches;
 import io.kvorum.store.MemoryBudget;
+import io.kvorum.store.rocks.StoreFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -128,7 +129,7 @@ public final class GroupReplica {
         new Submitter(
             settings.route().apply(Route.of(server, links)),
             timer,
-            new ReserveGate(host.reserve(), state.store().files()::bytesOf),
+            new ReserveGate(host.reserve(), StoreFiles.of(state.store())::bytesOf),
             settings.maxRequests(),
             settings.maxBytes(),
             settings.maxCommandBytes(),

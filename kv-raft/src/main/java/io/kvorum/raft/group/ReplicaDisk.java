@@ -19,6 +19,7 @@ import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.server.Voters;
 import io.kvorum.raft.submit.Submitter;
 import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StoreFiles;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +63,7 @@ record ReplicaDisk(Fitness fitness, FileUpkeep files) {
   }
 
   private static long storeWrite(ReplicaState state) {
-    long steps = state.store().files().writeSteps();
+    long steps = StoreFiles.of(state.store()).writeSteps();
     return steps % 2 != 0 ? steps : ~steps;
   }
 

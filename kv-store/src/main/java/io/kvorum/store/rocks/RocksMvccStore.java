@@ -135,8 +135,7 @@ public final class RocksMvccStore implements CheckpointableStore {
     return property("rocksdb.total-sst-files-size");
   }
 
-  /** For a replica, which looks after the files of its store; no part of the API. */
-  public StoreFiles files() {
+  StoreFiles files() {
     return new StoreFiles(live);
   }
 

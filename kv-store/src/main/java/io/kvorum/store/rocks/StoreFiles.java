@@ -30,6 +30,11 @@ public final class StoreFiles {
     this.live = live;
   }
 
+  /** The files of a store. */
+  public static StoreFiles of(RocksMvccStore store) {
+    return store.files();
+  }
+
   /** Rises when a write begins and when it ends, so it is odd while one waits for the disk. */
   public long writeSteps() {
     return live.get().database().writeSteps();

@@ -10,6 +10,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.store.rocks.db.Durability;
 import io.kvorum.store.rocks.db.FailStop;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -75,10 +76,14 @@ final class StoreFilesTest {
       assertThat(store.files().damage(table.resolveSibling("999.sst"))).as("not in use").isEmpty();
 
       byte[] content = Files.readAllBytes(table);
-      content[content.length / 2] ^= 1;
-      Files.write(table, content, StandardOpenOption.WRITE);
-
-      assertThat(store.files().damage(table).orElseThrow()).contains(table + " is damaged");
+      int properties =
+          new String(content, StandardCharsets.ISO_8859_1).indexOf("BytewiseComparator");
+      for (int offset : new int[] {content.length / 2, properties - 40}) {
+        byte[] changed = content.clone();
+        changed[offset] ^= 1;
+        Files.write(table, changed, StandardOpenOption.WRITE);
+        assertThat(store.files().damage(table).orElseThrow()).contains(table + " is damaged");
+      }
       assertThat(store.lastCommitTs()).isEqualTo(2);
     }
   }
