@@ -54,7 +54,7 @@ final class BackupWriter implements CheckpointExport.Note {
     }
   }
 
-  /* The history is read from the copy: the replica may be on another host, and of an older release. */
+  /* The history is read from the copy: the replica may be remote, and of an older release. */
   @Override
   public byte[] about(Path database) throws IOException {
     try (StoredRecords records = StoredRecords.openDatabase(database)) {

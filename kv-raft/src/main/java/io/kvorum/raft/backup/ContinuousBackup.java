@@ -169,7 +169,7 @@ public final class ContinuousBackup implements AutoCloseable {
       LogReplay.Entry entry = source.entry(current.last().index() + 1);
       if (entry == null || !isKept(entry, current)) {
         LOG.warn(
-            "{}: the entry after {}, or a large value of it, is gone before it was kept in {}: a new"
+            "{}: the entry after {}, or its large value, is gone before it was kept in {}: a new"
                 + " backup of everything begins",
             replica,
             current.last(),
@@ -215,7 +215,7 @@ public final class ContinuousBackup implements AutoCloseable {
     }
   }
 
-  /* When backups come or go, the folder is judged again: its base or its history may have changed. */
+  /* When backups come or go, the folder is judged again: it may have a new owner. */
   private KeptLog open() throws IOException {
     progress.step();
     KeptLog current = log;

@@ -86,9 +86,9 @@ final class FolderOwner {
   }
 
   /*
-   * Backups from below feature level 3 have no id. The writer's last state without one must lie among
-   * their commits, or after them in both time and position. A group that began empty is later in time
-   * and earlier in position.
+   * Backups from below feature level 3 have no id. The writer's last state without one must lie
+   * among their commits, or after them in both time and position. A group that began empty is later
+   * in time and earlier in position.
    */
   private static boolean comesFromUnnamed(
       RestorePlan plan, Lineage lineage, Commit state, boolean isAllUnnamed) throws IOException {

@@ -111,7 +111,7 @@ public final class Restore {
         + Backup.describe(moment);
   }
 
-  /* The end of a span restores by its timestamp, and by its time: the last tick of a millisecond. */
+  /* The end of a span restores by timestamp, and by time: the last tick of a millisecond. */
   private static Optional<String> gapBefore(RestorePlan.Walk walk, long upTo) {
     long end = walk.end().timestamp();
     boolean isInSpan = upTo <= end || upTo == LogTime.ofMillis(LogTime.millisOf(end) + 1) - 1;

@@ -238,7 +238,7 @@ final class RestorePlan {
                               ends()
                                   + ", and "
                                   + path
-                                  + " is of a later time: the commits in between are not in the backups"))
+                                  + " is of a later time: the commits in between are missing"))
           .or(
               () ->
                   isEndUnknown

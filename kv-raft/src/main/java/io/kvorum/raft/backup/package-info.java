@@ -6,7 +6,7 @@
  *
  * <pre>
  *   checkpoint-TERM_INDEX/     a backup: everything up to this position of the log
- *     MANIFEST                 sizes and hashes of all files, see io.kvorum.fsm.checkpoint.CheckpointManifest
+ *     MANIFEST                 sizes and hashes of all files, see CheckpointManifest
  *     BACKUP                   its last commit, its history, and the large values that it lacks
  *     store/...                the store's files; table files that two backups share are one file
  *     parts/SHA-256            bytes of large values that the store refers to; shared, too

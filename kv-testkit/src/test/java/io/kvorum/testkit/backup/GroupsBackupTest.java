@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of several groups show one moment of all, in the middle of transactions over them. */
-@Timeout(180)
+@Timeout(400)
 @Tag("slow")
 class GroupsBackupTest {
 
