@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.metrics.KvorumMetrics;
 import io.kvorum.raft.KvNode;
@@ -13,6 +14,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /**
  * Starts a replica with the service, and stops it with the service. Spring closes a bean after
@@ -25,11 +29,31 @@ public class KvorumAutoConfiguration {
 
   static final String NODE = "kvNode";
 
-  /** The replica. */
+  private static final String HEALTH_OF_BOOT_3 =
+      "org.springframework.boot.actuate.health.HealthIndicator";
+
+  @Bean
+  static KvorumBinding kvorumBinding() {
+    return new KvorumBinding();
+  }
+
+  /** The replica. It is never lazy: the other replicas count on it. */
+  @Lazy(false)
   @Bean(name = NODE, destroyMethod = "close")
   @ConditionalOnMissingBean
-  public KvNode kvNode(KvorumProperties properties, ObjectProvider<KvNodeCustomizer> customizers) {
-    KvNode.Builder builder = properties.builder();
+  public KvNode kvNode(
+      KvorumProperties properties,
+      KvorumBinding binding,
+      Environment environment,
+      ObjectProvider<KvNodeCustomizer> customizers) {
+    if (ClassUtils.isPresent(HEALTH_OF_BOOT_3, null)
+        && environment.getProperty("management.health.kvorum.enabled", Boolean.class, true)) {
+      throw new KvException(
+          "its health needs Spring Boot 4, so the probes would say UP without a majority; upgrade,"
+              + " or set management.health.kvorum.enabled=false and report KvNode.ready() yourself");
+    }
+    binding.values().names().refuseUnknown();
+    KvNode.Builder builder = properties.builder(binding.values());
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
     return builder.start();
   }

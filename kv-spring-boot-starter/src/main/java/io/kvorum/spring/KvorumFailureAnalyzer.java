@@ -7,8 +7,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 
 /** Says in a few lines, not in a hundred, why the replica of a service does not start. */
+@Order(Ordered.HIGHEST_PRECEDENCE) // before the one for all failures of binding
 final class KvorumFailureAnalyzer implements FailureAnalyzer {
 
   @Override

@@ -6,11 +6,15 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsProperties;
+import io.kvorum.raft.host.NodeSettings;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.unit.DataSize;
 
 /**
@@ -55,6 +59,7 @@ public record KvorumProperties(
     @Nullable SyncMode syncMode) {
 
   private static final String PREFIX = "kvorum.tls.";
+  private static final Certificates NO_TLS = new Certificates(null, null, null, false);
 
   /**
    * Three PEM files. They are read again when they change.
@@ -66,21 +71,56 @@ public record KvorumProperties(
    *     plain text.
    */
   public record Certificates(
-      @Nullable String cert, @Nullable String key, @Nullable String ca, boolean optional) {
+      @Nullable String cert, @Nullable String key, @Nullable String ca, boolean optional) {}
 
-    private @Nullable String named(String name) {
-      return switch (name) {
-        case PREFIX + "cert" -> cert;
-        case PREFIX + "key" -> key;
-        case PREFIX + "ca" -> ca;
-        case PREFIX + "optional" -> Boolean.toString(optional);
-        default -> null;
-      };
-    }
+  static KvorumProperties read(PropertyValues values) {
+    String join = values.list("join");
+    Certificates tls =
+        new Certificates(
+            values.path("tls.cert"),
+            values.path("tls.key"),
+            values.path("tls.ca"),
+            values.flag("tls.optional"));
+    return new KvorumProperties(
+        directory(values.path("data-dir")),
+        values.text("id"),
+        values.text("address"),
+        values.list("group"),
+        join == null || join.isBlank() ? null : join,
+        values.text("cluster"),
+        tls.equals(NO_TLS) ? null : tls,
+        values.flag("insecure-transport"),
+        values.duration("request-timeout"),
+        values.duration("retention"),
+        values.size("memory-budget", Long.MAX_VALUE),
+        values.size("max-value-size", NodeSettings.MAX_VALUE_BYTES),
+        values.size("disk-reserve", Long.MAX_VALUE),
+        values.of("sync-mode", SyncMode.class, "sync, nosync and nowal"));
   }
 
-  /** A replica as these properties describe it. */
-  KvNode.Builder builder() {
+  /* Version 0.2 preferred a folder of the class path; its replica must not be left behind there. */
+  private static @Nullable Path directory(@Nullable String path) {
+    if (path == null) {
+      return null;
+    }
+    ClassPathResource earlier = new ClassPathResource(path + "/IDENTITY");
+    if (earlier.exists() && !Files.exists(Path.of(path, "IDENTITY"))) {
+      throw new InvalidArgumentException(
+          "kvorum.data-dir is "
+              + Path.of(path).toAbsolutePath()
+              + ", but a replica lies in the folder "
+              + path
+              + " of the class path; move it, or give its full path");
+    }
+    return Path.of(path);
+  }
+
+  /**
+   * A replica as these properties describe it.
+   *
+   * @param values for the seeds and the access rules
+   */
+  KvNode.Builder builder(PropertyValues values) {
     KvNode.Builder builder = KvNode.builder().storeOptions(storeOptions()).fsmSyncMode(syncMode);
     set(dataDir, builder::dataDir);
     if (id != null && address != null) {
@@ -92,17 +132,31 @@ public record KvorumProperties(
     }
     set(group, builder::group);
     set(join, builder::join);
+    set(values.list("seeds"), builder::seeds);
     set(cluster, builder::cluster);
     set(requestTimeout, builder::requestTimeout);
     set(retention, builder::retention);
     set(diskReserve, size -> builder.diskReserve(size.toBytes()));
-    if (tls != null) {
-      TlsProperties.read(PREFIX, tls::named).ifPresent(builder::tls);
-    }
+    TlsProperties.read(PREFIX, name -> ofTls(name.substring(PREFIX.length()), values))
+        .ifPresent(builder::tls);
     if (insecureTransport) {
       builder.insecureTransport();
     }
     return builder;
+  }
+
+  private @Nullable String ofTls(String name, PropertyValues values) {
+    Certificates files = Objects.requireNonNullElse(tls, NO_TLS);
+    return switch (name) {
+      case "cert" -> files.cert();
+      case "key" -> files.key();
+      case "ca" -> files.ca();
+      case "optional" -> Boolean.toString(files.optional());
+      default -> {
+        String hosts = values.list("tls." + name);
+        yield hosts != null && hosts.isBlank() ? "none" : hosts; // an empty rule is still a rule
+      }
+    };
   }
 
   private StoreOptions storeOptions() {

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.boot.actuate.endpoint.web.AdditionalPathsMapper;
+import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.actuate.endpoint.AdditionalHealthEndpointPath;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
@@ -13,7 +19,7 @@ import org.springframework.boot.health.actuate.endpoint.StatusAggregator;
 import org.springframework.core.env.Environment;
 
 /** The health groups of a service, with one answer of the replica more in each probe's group. */
-final class ProbeGroups implements HealthEndpointGroups {
+final class ProbeGroups implements HealthEndpointGroups, AdditionalPathsMapper {
 
   private static final Map<String, String> MORE =
       Map.of(
@@ -44,9 +50,28 @@ final class ProbeGroups implements HealthEndpointGroups {
   public @Nullable HealthEndpointGroup get(String name) {
     HealthEndpointGroup group = groups.get(name);
     String member = MORE.get(name);
-    boolean isChosen =
-        environment.containsProperty("management.endpoint.health.group." + name + ".include");
-    return group == null || member == null || isChosen ? group : new Probe(group, member);
+    return group == null || member == null || isChosen(name, member)
+        ? group
+        : new Probe(group, member);
+  }
+
+  /* Whether the service says itself if the member is in the group. */
+  private boolean isChosen(String group, String member) {
+    Binder binder = Binder.get(environment);
+    String prefix = "management.endpoint.health.group." + group;
+    Bindable<Set<String>> names = Bindable.setOf(String.class);
+    Set<String> excluded = binder.bind(prefix + ".exclude", names).orElseGet(Set::of);
+    return binder.bind(prefix + ".include", names).isBound()
+        || excluded.contains(member)
+        || excluded.contains("*");
+  }
+
+  /** Spring Boot, and with it Spring Security, takes the bean of the groups for this type, too. */
+  @Override
+  public @Nullable List<String> getAdditionalPaths(EndpointId id, WebServerNamespace namespace) {
+    return groups instanceof AdditionalPathsMapper paths
+        ? paths.getAdditionalPaths(id, namespace)
+        : null;
   }
 
   /** A group with one member more. */

@@ -22,6 +22,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
+import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -106,7 +109,18 @@ class StarterTest {
         start(
             Service.class,
             "kvorum.data-dir=" + dir,
-            "management.endpoint.health.group.liveness.include=ping")) {
+            "management.endpoint.health.probes.add-additional-paths=true",
+            "management.endpoint.health.group.readiness.exclude=kvorumReady",
+            "management.endpoint.health.group.liveness.include[0]=ping")) {
+      assertThat(
+              context
+                  .getBean(PathMappedEndpoints.class)
+                  .getAdditionalPaths(WebServerNamespace.SERVER, EndpointId.of("health")))
+          .as("the paths that Spring Security asks for")
+          .contains("/livez", "/readyz");
+      assertThat(get(context, "/actuator/health/readiness").body())
+          .contains("ping")
+          .doesNotContain("kvorumReady");
       assertThat(get(context, "/actuator/health/liveness").body())
           .contains("ping")
           .doesNotContain("kvorumLive");
@@ -147,6 +161,7 @@ class StarterTest {
                 + " data");
     assertThat(refusal("--kvorum.data-dir=" + dir, "--kvorum.tls.cert=cert.pem"))
         .startsWith("The Kvorum replica cannot start: kvorum.tls.key is missing");
+    assertThat(refusal("--kvorum.retention=10")).endsWith("add a unit: ms, s, m or h");
     assertThat(new KvorumFailureAnalyzer().analyze(new IllegalStateException("else"))).isNull();
   }
 

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.SyncMode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.util.unit.DataSize;
+
+/** A property is understood or refused. No replica starts here. */
+class PropertiesTest {
+
+  private static final String GROUP = "n1=127.0.0.1:1,n_2=127.0.0.1:2";
+
+  /** Ends the start once the properties were accepted. */
+  private static final class Accepted extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /* Lazily, so that only the starter itself asks for the replica. */
+  private static KvorumProperties bind(String yaml, Map<String, Object> variables)
+      throws IOException {
+    List<KvorumProperties> bound = new ArrayList<>();
+    try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
+      var sources = context.getEnvironment().getPropertySources();
+      sources.addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables));
+      byte[] file = ("kvorum: {" + yaml + "}").getBytes(UTF_8);
+      new YamlPropertySourceLoader()
+          .load("file", new ByteArrayResource(file))
+          .forEach(sources::addLast);
+      context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor());
+      context.register(KvorumAutoConfiguration.class);
+      context.registerBean(
+          KvNodeCustomizer.class,
+          () ->
+              builder -> {
+                bound.add(context.getBean(KvorumProperties.class));
+                throw new Accepted();
+              });
+      context.refresh();
+    } catch (BeanCreationException e) {
+      if (!e.contains(Accepted.class)) {
+        throw e;
+      }
+    }
+    return bound.get(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'" + GROUP + "'",
+        "['n1=127.0.0.1:1', 'n_2=127.0.0.1:2']",
+        "{n1: '127.0.0.1:1', n_2: '127.0.0.1:2'}",
+        "[n1: '127.0.0.1:1', n_2: '127.0.0.1:2']"
+      })
+  void aGroupIsATextAListOrAMap(String group) throws IOException {
+    assertThat(bind("group: " + group, Map.of()).group()).isEqualTo(GROUP);
+  }
+
+  @Test
+  void aVariableChangesOneMemberOfAMap() throws IOException {
+    assertThat(
+            bind(
+                    "address: '${kvorum.group.n_2}', id: n_2, group: {n1: 'x:9', n_2: '127.0.0.1:2'}",
+                    Map.of("KVORUM_GROUP_N1", "127.0.0.1:1"))
+                .group())
+        .isEqualTo(GROUP);
+    assertThatThrownBy(
+            () -> bind("group: '" + GROUP + "'", Map.of("KVORUM_GROUP_N1", "127.0.0.1:3")))
+        .rootCause()
+        .hasMessageContaining("two forms");
+  }
+
+  @Test
+  void valuesAreReadAsPeopleWriteThem() throws IOException {
+    KvorumProperties read =
+        bind(
+            "dataDir: io, join: ['127.0.0.1:1', '127.0.0.1:2'], memory-budget: 512Mi,"
+                + " disk-reserve: 1.5 GiB, max-value-size: 2m, request-timeout: 30000, sync-mode: nosync",
+            Map.of());
+    assertThat(read.dataDir()).as("a folder of the class path, too").isEqualTo(Path.of("io"));
+    assertThat(read.join()).isEqualTo("127.0.0.1:1,127.0.0.1:2");
+    assertThat(read.memoryBudget()).isEqualTo(DataSize.ofMegabytes(512));
+    assertThat(read.diskReserve()).isEqualTo(DataSize.ofMegabytes(1536));
+    assertThat(read.maxValueSize()).isEqualTo(DataSize.ofMegabytes(2));
+    assertThat(read.requestTimeout()).hasSeconds(30);
+    assertThat(read.syncMode()).isEqualTo(SyncMode.NOSYNC);
+    assertThat(bind("join: '', data-dir: 'file:a%20b'", Map.of()).dataDir())
+        .isEqualTo(Path.of("a b"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "node-id: n1 | kvorum.node-id is no property (the nearest is kvorum.id)",
+        "peers: [a, b] | the nearest is kvorum.group",
+        "gruop: a | the nearest is kvorum.group",
+        "tls: {certificate: a} | the nearest is kvorum.tls.cert",
+        "join: {n2: a} | kvorum.join.n2 is no property",
+        "address: [a] | kvorum.address[0] is no property",
+        "data-dir: '${NOT_SET}/kv' | a placeholder",
+        "seeds: ['${NOT_SET}:1'] | a placeholder",
+        "seeds: [no-port] | no-port",
+        "seeds: [] | address",
+        "tls: {allow-join: []} | kvorum.tls.cert is missing",
+        "data-dir: ~/kv | a plain path",
+        "request-timeout: 10 | add a unit",
+        "sync-mode: fast | sync, nosync and nowal",
+        "max-value-size: 4GB | the limit is 256MB"
+      })
+  void aMistakeIsRefused(String yaml, String message) {
+    assertThatThrownBy(() -> bind(yaml, Map.of()))
+        .rootCause()
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContaining(message);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"KVORUM_PEERS", "KVORUM_JION", "KVORUM_SEED", "KVORUM_TLS_ALLOW_JOIN_0"})
+  void soIsAMistakenVariable(String name) {
+    assertThatThrownBy(() -> bind("id: n1", Map.of(name, "127.0.0.1:1")))
+        .rootCause()
+        .hasMessageContaining("is no property");
+  }
+
+  @Test
+  void namesOfOthersAreLeftAlone() throws IOException {
+    KvorumProperties read =
+        bind(
+            "id: '${kvorum.name}', name: n7, colour: red, ignore-unknown: [kvorum.colour]",
+            Map.of("KVORUM_PORT", "tcp://x", "KVORUM_SERVICE_HOST", "x", "KVORUM_DATA_DIR", "d"));
+    assertThat(read.id()).isEqualTo("n7");
+    assertThat(read.dataDir()).isEqualTo(Path.of("d"));
+  }
+}
