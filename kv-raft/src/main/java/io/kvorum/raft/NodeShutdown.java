@@ -50,6 +50,7 @@ final class NodeShutdown {
     }
     group.backups().close(); // while there is a log to read
     group.leave();
+    host.timer().beginStop();
     group.settle();
     if (groups != null) {
       host.keeper().close();

@@ -19,6 +19,7 @@ public final class Timer implements AutoCloseable {
   private final boolean isShare;
   private final TaskFailures failures;
   private volatile boolean closed;
+  private volatile boolean stopping;
 
   /** Threads named after the node. */
   public Timer(String node) {
@@ -90,11 +91,18 @@ public final class Timer implements AutoCloseable {
     }
   }
 
-  /** Logs a failure of background work, unless this timer is closed: a stop breaks work off. */
+  /** Logs a failure of background work, unless the replica stops. */
   public void report(Throwable failure) {
-    if (!closed) {
+    if (!closed && !stopping) {
       failures.report(failure);
     }
+  }
+
+  /**
+   * The replica begins to stop, which breaks work off. Tasks still run; failures are not logged.
+   */
+  public void beginStop() {
+    stopping = true;
   }
 
   @Override
