@@ -3,6 +3,7 @@ package io.kvorum.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
@@ -105,17 +106,39 @@ class BrokenOffMoveTest {
 
   @Test
   void keysMoveThoughWhoDefinedTheRoutesWasLost(@TempDir Path other) {
-    try (KvNode second = KvNode.open(other)) {
-      String members =
-          second.id() + "=" + Objects.requireNonNull(second.members().get(second.id())).address();
-      for (String group : List.of("a", "b")) {
-        var unused = second.groups().add(group, members).awaitLeader(BOUND);
-      }
+    try (KvNode second = withTwoGroups(other)) {
       done(second.groups().first(), PieceUnderWay.defined(Routes.all("a").from(bytes("x"), "b")));
       second.groups().sharded().put(bytes("n"), bytes("1"));
       second.groups().move(UPPER, "b", BOUND);
       assertThat(second.groups().sharded().get(bytes("n"))).isEqualTo(bytes("1"));
     }
+  }
+
+  /** Version 0.2 accepted such routes. */
+  @Test
+  void aMoveKeepsAKeyThatTheRoutesHide(@TempDir Path other) {
+    try (KvNode second = withTwoGroups(other)) {
+      ReplicatedKv alone = second.groups().get("b").kv();
+      alone.put(bytes("n"), bytes("hidden"));
+      done(second.groups().first(), PieceUnderWay.defined(Routes.all("a").from(bytes("x"), "b")));
+      Awaitility.await()
+          .atMost(BOUND)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> second.groups().move(UPPER, "b", Duration.ofSeconds(1)))
+                      .hasMessageContaining("group b has the key \"n\""));
+      assertThat(alone.get(bytes("n"))).isEqualTo(bytes("hidden"));
+    }
+  }
+
+  private static KvNode withTwoGroups(Path directory) {
+    KvNode node = KvNode.open(directory);
+    String members =
+        node.id() + "=" + Objects.requireNonNull(node.members().get(node.id())).address();
+    for (String group : List.of("a", "b")) {
+      var unused = node.groups().add(group, members).awaitLeader(BOUND);
+    }
+    return node;
   }
 
   private static Holdings held(GroupReplica group) {

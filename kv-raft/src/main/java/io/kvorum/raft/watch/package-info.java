@@ -12,7 +12,7 @@
  * <p>A watch holds nothing back. The watermark removes commit records when it reaches them, and a
  * subscription whose position it has passed ends with ReadTimestampCompactedException. The
  * watermark is looked at after the records were read, and it only rises, so a page that passes has
- * lost nothing.
+ * lost nothing. A first position that a restore or a recovery has left out ends it in the same way.
  *
  * <p>Invariants of a subscription:
  *
