@@ -22,7 +22,6 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -35,7 +34,6 @@ final class GroupParts implements PartUser, CaughtUp.Parts {
   private final PartSource source;
   private final Host host;
   private final PartBacklog backlog;
-  private final AtomicLong demanded = new AtomicLong(-1); // the highest index that was asked for
 
   /**
    * @param others names of the other members
@@ -87,13 +85,14 @@ final class GroupParts implements PartUser, CaughtUp.Parts {
 
   @Override
   public Optional<String> lacking(long index) {
-    if (!backlog.isDone(index, CaughtUp.MOST_DELAY) && demanded.get() < index) {
-      if (refersToNone()) {
-        backlog.noneAt(index);
-      } else {
-        host.keeper().wake();
+    synchronized (this) { // a second caller gets the result of the first one's look
+      if (backlog.await(index)) {
+        if (refersToNone()) {
+          backlog.noneAt(index);
+        } else {
+          host.keeper().wake();
+        }
       }
-      demanded.accumulateAndGet(index, Math::max);
     }
     if (backlog.isDone(index, CaughtUp.MOST_DELAY)) {
       return Optional.empty();

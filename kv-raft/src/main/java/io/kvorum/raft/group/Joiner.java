@@ -56,7 +56,7 @@ final class Joiner {
     String why = "no member was reached";
     for (String peer : others.get()) {
       try {
-        PeerAnswer answer = askToBeAdded(peer, address, deadline, holdsAll);
+        PeerAnswer answer = askToBeAdded(orNewerLeader(peer), address, deadline, holdsAll);
         if (answer instanceof PeerAnswer.Done) {
           return;
         } else if (answer instanceof PeerAnswer.Refused refused) {
@@ -70,6 +70,18 @@ final class Joiner {
       }
     }
     throw new UnavailableException("replica " + server.self() + " is no member yet: " + why, null);
+  }
+
+  /* The address of the leader, if that has joined since this replica was told the members. */
+  private String orNewerLeader(String peer) {
+    if (!(ask(peer, new PeerRequest.AskMembers()) instanceof PeerAnswer.Members told)) {
+      return peer;
+    }
+    return told.members().values().stream()
+        .filter(member -> member.leads() && !others.get().contains(member.id()))
+        .map(GroupMember::address)
+        .findFirst()
+        .orElse(peer);
   }
 
   private PeerAnswer askToBeAdded(

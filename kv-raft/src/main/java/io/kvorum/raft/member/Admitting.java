@@ -291,6 +291,10 @@ public final class Admitting implements AutoCloseable {
         return remember(Math.max(floor, passed.term()));
       } catch (KvException e) {
         LOG.debug("{}: not caught up yet", self, e);
+        // While it waits for its turn, another learner may become a member, and the leader.
+        if (!isClosing() && !others.areAgreedBy(others.names())) {
+          admission.follows(others.names());
+        }
         rest(PAUSE_MILLIS);
       }
     }

@@ -35,6 +35,7 @@ public final class PartBacklog {
   private Set<String> asked = Set.of();
   private long passIndex = -1;
   private long heldIndex = -1;
+  private long awaitedIndex = -1;
   private long wantedSinceNanos;
   private int toldLost;
 
@@ -79,6 +80,17 @@ public final class PartBacklog {
         parts.removeAll(lost);
       }
     }
+  }
+
+  /** Notes that the parts up to a log index are waited for; returns whether that is news. */
+  public synchronized boolean await(long index) {
+    boolean isNews = index > Math.max(awaitedIndex, heldIndex);
+    awaitedIndex = Math.max(awaitedIndex, index);
+    return isNews;
+  }
+
+  synchronized boolean isAwaited() {
+    return awaitedIndex > heldIndex;
   }
 
   /** The store referred to no part at this log index, so no pass is needed. */

@@ -193,8 +193,9 @@ public final class PartKeeper implements AutoCloseable {
         LOG.debug("a part of a large value is fetched later", e);
         failures++;
       }
-      // It leaves half of the disk and of the network to others.
-      if (failures == FAILURES || !rest(System.nanoTime() - begin)) {
+      // It leaves half of the disk and of the network to others, unless the replica is waited for.
+      if (failures == FAILURES
+          || !rest(user.backlog().isAwaited() ? 0 : System.nanoTime() - begin)) {
         return;
       }
     }

@@ -131,6 +131,7 @@ final class CaughtUpTest {
     write(node(1).kv(), FIRST);
     nodes.put(2, described(2).join(address(1)).diskReserve(NO_ROOM).start());
     awaitLacking(1, "n2");
+    nodes.put(3, described(3).join(address(1)).start()); // it waits for its turn
     assertThatThrownBy(() -> node(1).addMember("n2", address(2), Duration.ofSeconds(2)))
         .isInstanceOf(UnavailableException.class);
     assertThat(node(1).members().values())
@@ -140,6 +141,7 @@ final class CaughtUpTest {
     nodes.put(2, described(2).join(address(1)).start());
     awaitReady();
     assertThat(parts(2)).hasSize(2);
+    assertThat(parts(3)).hasSize(2);
   }
 
   @Test
