@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.remote;
 
+import java.util.concurrent.TimeoutException;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.CompletionCause;
@@ -34,6 +35,9 @@ public final class RunningGroup implements AutoCloseable {
 
   private static final int LONGEST_ANSWER_BYTES = 1024 * 1024;
   private static final long ANSWER_MILLIS = 2_000;
+
+/** How long slow members are asked again: a first connection on a busy host takes seconds. */
+private static final Duration SEARCH = Duration.ofSeconds(10);
 
   /** A replica that has found no answer in time still says why. */
   private static final Duration GRACE = Duration.ofSeconds(10);
@@ -151,8 +155,9 @@ public final class RunningGroup implements AutoCloseable {
   }
 
   /* The first address that answers, and what it says. */
-  private Map.Entry<String, PeerAnswer.Members> first() {
-    List<String> silent = new ArrayList<>();
+  private Map.Entry<String, PeerAnswer.Members> first() { return first(Deadline.after(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH)); }
+
+private Map.Entry<String, PeerAnswer.Members> first(Deadline search) { boolean isSlow = false; List<String> silent = new ArrayList<>();
     for (String address : addresses) {
       String why;
       try {
@@ -162,13 +167,13 @@ public final class RunningGroup implements AutoCloseable {
         }
         why = answer instanceof PeerAnswer.Refused refused ? reason(refused) : answer.toString();
       } catch (CompletionException e) {
-        why = CompletionCause.reason(e);
+        isSlow |= CompletionCause.of(e) instanceof TimeoutException; why = CompletionCause.reason(e);
       } catch (UnavailableException e) {
         why = String.valueOf(e.getMessage());
       }
       silent.add(address + " (" + why + ")");
     }
-    throw new UnavailableException(
+    if (isSlow && !search.hasPassed()) { return first(search); } throw new UnavailableException(
         "no member of a group answers at " + String.join(", ", silent), null);
   }
 
