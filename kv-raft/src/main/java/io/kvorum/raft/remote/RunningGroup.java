@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.remote;
 
-import java.util.concurrent.TimeoutException;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.CompletionCause;
@@ -24,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -36,8 +36,8 @@ public final class RunningGroup implements AutoCloseable {
   private static final int LONGEST_ANSWER_BYTES = 1024 * 1024;
   private static final long ANSWER_MILLIS = 2_000;
 
-/** How long slow members are asked again: a first connection on a busy host takes seconds. */
-private static final Duration SEARCH = Duration.ofSeconds(10);
+  /** How long slow members are asked again: a first connection on a busy host takes seconds. */
+  private static final Duration SEARCH = Duration.ofSeconds(10);
 
   /** A replica that has found no answer in time still says why. */
   private static final Duration GRACE = Duration.ofSeconds(10);
@@ -155,9 +155,13 @@ private static final Duration SEARCH = Duration.ofSeconds(10);
   }
 
   /* The first address that answers, and what it says. */
-  private Map.Entry<String, PeerAnswer.Members> first() { return first(Deadline.after(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH)); }
+  private Map.Entry<String, PeerAnswer.Members> first() {
+    return first(Deadline.after(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH));
+  }
 
-private Map.Entry<String, PeerAnswer.Members> first(Deadline search) { boolean isSlow = false; List<String> silent = new ArrayList<>();
+  private Map.Entry<String, PeerAnswer.Members> first(Deadline search) {
+    boolean isSlow = false;
+    List<String> silent = new ArrayList<>();
     for (String address : addresses) {
       String why;
       try {
@@ -167,13 +171,17 @@ private Map.Entry<String, PeerAnswer.Members> first(Deadline search) { boolean i
         }
         why = answer instanceof PeerAnswer.Refused refused ? reason(refused) : answer.toString();
       } catch (CompletionException e) {
-        isSlow |= CompletionCause.of(e) instanceof TimeoutException; why = CompletionCause.reason(e);
+        isSlow |= CompletionCause.of(e) instanceof TimeoutException;
+        why = CompletionCause.reason(e);
       } catch (UnavailableException e) {
         why = String.valueOf(e.getMessage());
       }
       silent.add(address + " (" + why + ")");
     }
-    if (isSlow && !search.hasPassed()) { return first(search); } throw new UnavailableException(
+    if (isSlow && !search.hasPassed()) {
+      return first(search);
+    }
+    throw new UnavailableException(
         "no member of a group answers at " + String.join(", ", silent), null);
   }
 
