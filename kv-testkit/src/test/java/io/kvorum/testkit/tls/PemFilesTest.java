@@ -203,7 +203,7 @@ class PemFilesTest {
     Path key = files.key();
     Path authorities = files.authorities();
     // javadoc: TlsOptions
-    TlsOptions tls = TlsOptions.pem(certificate, key, authorities);
+    TlsOptions tls = TlsOptions.pem(certificate, key, authorities).allowJoin("*.kv.example.com");
     KvNode.Builder replica = KvNode.builder().tls(tls); // and its group, as without TLS
     // javadoc ends
     Map<String, String> given =
