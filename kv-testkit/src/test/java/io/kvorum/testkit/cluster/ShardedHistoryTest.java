@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ShardedHistoryTest {
 
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<String> LISTS = List.of("a1", "a2", "m1", "m2", "t1", "t2");
   private static final KeyRange ALL = KeyRange.all();
   private static final long ROUND_MILLIS = 2_000;
@@ -232,6 +232,8 @@ class ShardedHistoryTest {
             dir,
             3,
             node -> {
+              // With shorter timeouts, twelve candidates in one busy JVM starve each other.
+              node.electionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2));
               PlantedCommands.into(node, planted);
               PlantedCommands.clockBehind(node, starts.getAndIncrement() % 3 * clocksApart);
             })) {
@@ -294,7 +296,7 @@ class ShardedHistoryTest {
       // Without an answer here, the judge takes the last appends for lost.
       ListClient last = client("at the end " + node.id(), new Random(seed));
       await()
-          .atMost(PATIENCE.multipliedBy(2))
+          .atMost(PATIENCE)
           .until(() -> last.readAll(lists(node, ShardedHistoryTest::scan)) == Outcome.OK);
     }
   }
