@@ -135,7 +135,7 @@ public final class KvGroups {
   void start() {
     synchronized (changes) {
       try {
-        for (GroupFolder folder : GroupFolder.all(host.directory())) {
+        for (GroupFolder folder : GroupFolder.all(host.directory().root())) {
           groups.put(folder.name(), startAgain(folder));
         }
       } catch (IOException e) {

@@ -194,8 +194,14 @@ final class Placement implements FurtherGroups {
    * @throws GroupExistsException if that would be a second group of this name
    */
   Optional<Census.View> existing(String name, Set<String> members) {
-    boolean isRouted = sharding.knownGroups().contains(name);
     Census census = census().join();
+    // A group of one begins at once, and a node on an empty disk has no routes of its own yet.
+    boolean asksForRoutes =
+        members.size() == 1
+            && !host.directory().identity().remembers()
+            && census.told().size() > nodes().size() / 2;
+    boolean isRouted =
+        asksForRoutes ? sharding.isRouted(name) : sharding.knownGroups().contains(name);
     List<Census.View> found = census.named(name);
     Optional<Census.View> meant = found.stream().filter(view -> view.hasAnyOf(members)).findFirst();
     if (meant.isPresent()) {

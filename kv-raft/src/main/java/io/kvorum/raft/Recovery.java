@@ -11,6 +11,7 @@ import io.kvorum.fsm.interpret.PartReads;
 import io.kvorum.fsm.wire.Part;
 import io.kvorum.raft.backup.BackupParts;
 import io.kvorum.raft.host.DataDirectory;
+import io.kvorum.raft.host.GroupFolder;
 import io.kvorum.raft.host.HistoryFork;
 import io.kvorum.raft.host.Member;
 import io.kvorum.raft.host.NodeSettings;
@@ -54,8 +55,6 @@ import java.util.TreeMap;
  */
 public final class Recovery implements AutoCloseable {
 
-  private static final int LONGEST_ENTRY_BYTES = NodeSettings.MAX_VALUE_BYTES + 2 * 1024 * 1024;
-
   private static final String SCRATCH = "recovery";
 
   private final Path dir;
@@ -86,7 +85,7 @@ public final class Recovery implements AutoCloseable {
             .findFirst()
             .orElse(DataDirectory.log(dir, identity.cluster()));
     this.members = new TreeMap<>(StoredMembers.read(log));
-    RaftLogTail.Result unused = RaftLogTail.check(log, LONGEST_ENTRY_BYTES);
+    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.LONGEST_ENTRY_BYTES);
     try (CheckpointableStore store = openStore(dir)) {
       LogPosition applied = store.appliedPosition();
       this.last = StoredLog.last(log).filter(entry -> entry.isAfter(applied)).orElse(applied);
@@ -228,6 +227,9 @@ public final class Recovery implements AutoCloseable {
       }
       DurableFiles.sync(dir.resolve("raft"));
       HistoryFork.begin(store, dir, cluster);
+      for (GroupFolder further : GroupFolder.all(dir)) {
+        further.end(); // it belongs to the old cluster; its data stays
+      }
       Acquaintances.forget(dir);
       identity.endRecovery();
     } catch (IOException e) {

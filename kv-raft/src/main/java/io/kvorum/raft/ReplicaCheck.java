@@ -132,7 +132,7 @@ public final class ReplicaCheck {
       }
       Path log = group.resolve("current");
       try {
-        RaftLogTail.Result unused = RaftLogTail.verify(log, 2 * NodeSettings.MAX_VALUE_BYTES);
+        RaftLogTail.Result unused = RaftLogTail.verify(log, NodeSettings.LONGEST_ENTRY_BYTES);
       } catch (StoreCorruptException | InvalidArgumentException e) {
         parts.add(new Part(log, broken(e)));
       }

@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
@@ -94,6 +95,7 @@ class RecoveryTest {
     Path dir = folder.resolve("n1");
     try (KvNode n1 = described(1).start()) {
       n1.kv().put(KEY, KEY);
+      var unused = n1.groups().add("further", "n1=" + addresses.get(0));
     }
     ReplicaIdentity.read(dir).beginRecovery("second");
     assertThatThrownBy(() -> described(1).cluster("second").start())
@@ -104,6 +106,9 @@ class RecoveryTest {
       recovery.begin("third", addresses.get(0));
     }
     try (KvNode n1 = described(1).cluster("third").start()) {
+      await().atMost(PATIENCE).until(() -> n1.ready().isYes());
+      assertThat(n1.groups().all()).isEmpty();
+      assertThat(dir.resolve("groups/further/store")).isDirectory();
       assertThat(n1.kv().get(KEY)).isEqualTo(KEY);
     }
   }

@@ -21,8 +21,6 @@ import java.util.Optional;
  */
 final class UnappliedLog {
 
-  private static final int LONGEST_ENTRY_BYTES = NodeSettings.MAX_VALUE_BYTES + 2 * 1024 * 1024;
-
   private UnappliedLog() {}
 
   /**
@@ -55,7 +53,7 @@ final class UnappliedLog {
       return Optional.empty();
     }
     Path log = DataDirectory.log(dir, owner.cluster());
-    RaftLogTail.Result unused = RaftLogTail.check(log, LONGEST_ENTRY_BYTES);
+    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.LONGEST_ENTRY_BYTES);
     return StoredLog.last(log);
   }
 }

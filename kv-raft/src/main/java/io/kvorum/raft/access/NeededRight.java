@@ -20,10 +20,7 @@ final class NeededRight {
       return true; // by these a replica learns that it was removed
     } else if (request instanceof PeerRequest.Clock || request instanceof PeerRequest.FetchPart) {
       return speaker.may(Right.READ) || speaker.may(Right.JOIN); // a newcomer catches up by them
-    } else if (request instanceof PeerRequest.Submit
-        || request instanceof PeerRequest.StorePart
-        || request instanceof PeerRequest.HoldsParts) {
-      return speaker.may(Right.WRITE);
+
     } else if (request instanceof PeerRequest.AddMember add) {
       return speaker.may(Right.ADMIN) || speaker.mayJoinAt(add.address());
     } else if (request instanceof PeerRequest.RemoveMember

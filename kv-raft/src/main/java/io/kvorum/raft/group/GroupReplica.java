@@ -23,7 +23,6 @@ import io.kvorum.raft.health.DiskUse;
 import io.kvorum.raft.health.Health;
 import io.kvorum.raft.health.Observation;
 import io.kvorum.raft.health.Statistics;
-import io.kvorum.raft.host.Bootstrap;
 import io.kvorum.raft.host.GroupSeat;
 import io.kvorum.raft.host.Host;
 import io.kvorum.raft.host.NodeSettings;
@@ -185,8 +184,9 @@ public final class GroupReplica {
             state.events()::broken);
     Identities identities = seat.identities();
     seat.port().connect(server.group(), greetings, identities);
-    if (settings.bootstrap() == Bootstrap.LONE) {
-      new SplitBrain(server, state, host.directory().identity()).watch(seat.port().calls());
+    if (settings.isFirst()) {
+      new SplitBrain(server, state, host.directory().identity(), settings.bootstrap())
+          .watch(seat.port().calls());
     }
     this.admission = seat.admission();
     this.admitting =

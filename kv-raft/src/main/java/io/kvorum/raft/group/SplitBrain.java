@@ -2,6 +2,7 @@
 package io.kvorum.raft.group;
 
 import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.raft.host.Bootstrap;
 import io.kvorum.raft.host.GroupCalls;
 import io.kvorum.raft.host.ReplicaIdentity;
 import io.kvorum.raft.server.GroupServer;
@@ -12,7 +13,8 @@ import java.util.Set;
  * Stops a lone founder that a group calls only after its start, for example when a partition ends.
  * Both have served under one name, so an operator must decide what becomes of the founder's writes.
  */
-record SplitBrain(GroupServer server, ReplicaState state, ReplicaIdentity identity) {
+record SplitBrain(
+    GroupServer server, ReplicaState state, ReplicaIdentity identity, Bootstrap bootstrap) {
 
   /** Begins; once. */
   void watch(GroupCalls calls) {
@@ -43,8 +45,11 @@ record SplitBrain(GroupServer server, ReplicaState state, ReplicaIdentity identi
     } else if (own.id().equals(call.history())) {
       return call.leaderTerm().orElse(0) > server.term(); // a copy from before the group grew
     }
-    // A restored group is meant to replace the old one. A candidate without a history may be a
+    // A group from init or a restore is meant to replace the old one. A candidate without a history
+    // may be a
     // member that was removed before the upgrade.
-    return !own.isFork() && (call.history() != null || call.leaderTerm().isPresent());
+    return bootstrap == Bootstrap.LONE
+        && !own.isFork()
+        && (call.history() != null || call.leaderTerm().isPresent());
   }
 }

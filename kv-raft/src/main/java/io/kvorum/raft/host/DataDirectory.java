@@ -4,11 +4,22 @@ package io.kvorum.raft.host;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.raft.log.RaftLogTail;
+import io.kvorum.raft.log.StoredLog;
 import io.kvorum.raft.member.Acquaintances;
+import io.kvorum.raft.member.StoredMembers;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The directory of one replica, locked while it is open:
@@ -24,6 +35,8 @@ import java.nio.file.Path;
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
   private final Path root;
   private final DirectoryLock lock;
@@ -53,6 +66,9 @@ public final class DataDirectory implements AutoCloseable {
       try {
         ReplicaIdentity identity = ReplicaIdentity.claim(root, lock, settings);
         DataDirectory opened = new DataDirectory(root, lock, identity, Acquaintances.open(root));
+        if (!identity.remembers() && identity.members().size() > 1) {
+          opened.setAsideIfAlone(settings);
+        }
         DurableFiles.create(opened.raft());
         DurableFiles.sync(root);
         return opened;
@@ -62,6 +78,36 @@ public final class DataDirectory implements AutoCloseable {
       }
     } catch (IOException e) {
       throw unusable(root, e);
+    }
+  }
+
+  /*
+   * A founder that gets its lost data back passes through the time when it was the only member. If it stops there, Ratis would elect it at the next start without asking for a vote. So it begins anew. The store goes first: after a crash in between, the log still asks for this step.
+   */
+  private void setAsideIfAlone(NodeSettings settings) throws IOException {
+    Path log = log(settings);
+    if (!Files.exists(log)) {
+      return;
+    }
+    RaftLogTail.Result unused = RaftLogTail.check(log, settings.maxEntryBytes());
+    Set<String> voters =
+        Stream.concat(
+                StoredMembers.applied(log).stream(), StoredLog.lastConfiguration(log).stream())
+            .max(Comparator.comparingLong(LogEntryProto::getIndex))
+            .map(entry -> StoredMembers.voters(entry).keySet())
+            .orElse(Set.of());
+    if (voters.equals(Set.of(identity.replica()))) {
+      Path aside = Files.createTempDirectory(root, "unfinished-copy-");
+      for (Path part : List.of(store(), raft())) {
+        if (Files.exists(part)) {
+          DurableFiles.rename(part, aside.resolve(part.getFileName()));
+          DurableFiles.sync(root);
+        }
+      }
+      LOG.warn(
+          "{}: the copy from the other replicas begins anew; delete {} when the replica is ready",
+          identity.replica(),
+          aside);
     }
   }
 

@@ -44,9 +44,9 @@ public record GroupFolder(String name, Path path) {
   }
 
   /** Those that start with the node. */
-  public static List<GroupFolder> all(DataDirectory node) throws IOException {
+  public static List<GroupFolder> all(Path node) throws IOException {
     List<GroupFolder> found = new ArrayList<>();
-    Path groups = node.root().resolve(GROUPS);
+    Path groups = node.resolve(GROUPS);
     if (Files.exists(groups)) {
       for (Path path : DurableFiles.list(groups)) {
         if (Files.exists(path.resolve(FILE))) {

@@ -13,6 +13,7 @@ import io.kvorum.raft.peer.PeerRequest;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -41,19 +42,23 @@ public final class Joining {
     } catch (IOException e) {
       found = Map.of(); // a damaged log is told of when it is opened
     }
-    boolean founds =
-        found.isEmpty()
-            && settings.bootstrap() == Bootstrap.SEEDS
-            && ReplicaIdentity.find(settings.dataDir())
-                .filter(ReplicaIdentity::isAlone)
-                .isPresent();
-    if (!founds && !found.containsKey(settings.self().id())) {
+    if (!knowsItsGroup(settings, found.keySet())) {
       found = ask(settings);
     }
     Map<String, Member> members = new LinkedHashMap<>();
     found.forEach((id, address) -> members.put(id, Member.of(id, address)));
     members.put(settings.self().id(), settings.self());
     return settings.withMembers(members.values());
+  }
+
+  private static boolean knowsItsGroup(NodeSettings settings, Set<String> stored) {
+    ReplicaIdentity identity = ReplicaIdentity.find(settings.dataDir()).orElse(null);
+    boolean founds =
+        identity != null && identity.isAlone() && settings.bootstrap() == Bootstrap.SEEDS;
+    if (stored.equals(Set.of(settings.self().id()))) {
+      return founds || identity == null || identity.remembers(); // else an unfinished copy
+    }
+    return stored.isEmpty() ? founds : stored.contains(settings.self().id());
   }
 
   private static Map<String, String> ask(NodeSettings settings) {
@@ -69,9 +74,13 @@ public final class Joining {
           PeerAnswer answer = askMembers(settings, address, millis);
           if (answer instanceof PeerAnswer.Members members) {
             check(settings, address, members);
-            return members.addresses();
+            if (members.addresses().containsKey(members.self())) {
+              return members.addresses();
+            }
+            why = "it is no member yet"; // and may know only the members of long ago
+          } else {
+            why = answer instanceof PeerAnswer.Refused refused ? refused.why() : answer.toString();
           }
-          why = answer instanceof PeerAnswer.Refused refused ? refused.why() : answer.toString();
         } catch (CompletionException e) {
           why = CompletionCause.reason(e);
         }

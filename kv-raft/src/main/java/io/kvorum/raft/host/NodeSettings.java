@@ -73,6 +73,9 @@ public record NodeSettings(
   /** The longest value that fits into a log entry, whatever the store allows. */
   public static final int MAX_VALUE_BYTES = 256 * 1024 * 1024;
 
+  /** No settings allow a longer log entry. */
+  public static final int LONGEST_ENTRY_BYTES = MAX_VALUE_BYTES + 2 * 1024 * 1024;
+
   private static final int GROUP_VALUE_BYTES = 1024 * 1024;
   private static final long LONGEST_TAIL_ENTRIES = 10_000;
   private static final long TAIL_ROOM_BYTES = 256L * 1024 * 1024;

@@ -139,8 +139,11 @@ public final class ReplicaIdentity implements Memory {
     if (settings.join().isEmpty() || members.size() > 1 || !properties.containsKey(MEMBERS)) {
       properties.setProperty(MEMBERS, text(members));
     }
+    // An unfinished copy may name the founder alone, as the group once was.
+    boolean isOutdated = !remembers(properties) && stored.equals(Set.of(replica));
     ReplicaIdentity identity =
-        new ReplicaIdentity(file, properties, Set.copyOf(stored.isEmpty() ? members : stored));
+        new ReplicaIdentity(
+            file, properties, Set.copyOf(stored.isEmpty() || isOutdated ? members : stored));
     identity.countStart();
     identity.write();
     lock.mark(); // from now on a missing file is damage, not a start that a crash cut short
@@ -327,6 +330,10 @@ public final class ReplicaIdentity implements Memory {
 
   @Override
   public boolean remembers() {
+    return remembers(properties);
+  }
+
+  private static boolean remembers(Properties properties) {
     return Boolean.parseBoolean(properties.getProperty(REMEMBERS, "true"));
   }
 
@@ -409,7 +416,9 @@ public final class ReplicaIdentity implements Memory {
       Path directory, Properties found, String replica, Set<String> members, Set<String> stored) {
     // The members may have changed since, by the log; a start may name either.
     String known = found.getProperty(MEMBERS, text(stored));
-    if (!known.isEmpty() && !known.equals(text(members)) && !stored.equals(members)) {
+    if (!known.isEmpty()
+        && !known.equals(text(members))
+        && !(stored.equals(members) && (members.size() > 1 || remembers(found)))) {
       throw new InvalidArgumentException(
           "replica "
               + replica

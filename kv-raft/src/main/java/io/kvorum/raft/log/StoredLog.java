@@ -27,12 +27,23 @@ public final class StoredLog {
   public static Optional<LogPosition> last(Path directory) throws IOException {
     List<Segment> segments = Segment.in(directory);
     for (int i = segments.size() - 1; i >= 0; i--) {
-      List<LogReplay.Entry> entries = entries(segments.get(i));
+      List<LogEntryProto> entries = entries(segments.get(i));
       if (!entries.isEmpty()) {
-        return Optional.of(entries.get(entries.size() - 1).position());
+        return Optional.of(entry(entries.get(entries.size() - 1)).position());
       }
     }
     return Optional.empty();
+  }
+
+  /** The last entry that names the members, committed or not; empty if the log holds none. */
+  public static Optional<LogEntryProto> lastConfiguration(Path directory) throws IOException {
+    LogEntryProto last = null;
+    for (Segment segment : Segment.in(directory)) {
+      for (LogEntryProto entry : entries(segment)) {
+        last = entry.hasConfigurationEntry() ? entry : last;
+      }
+    }
+    return Optional.ofNullable(last);
   }
 
   /**
@@ -49,9 +60,9 @@ public final class StoredLog {
     }
     try (LogReplay replay = new LogReplay(store, MvccStore.LATEST)) {
       for (Segment segment : Segment.in(directory)) {
-        for (LogReplay.Entry entry : entries(segment)) {
-          if (entry.position().index() > replay.position().index()) {
-            boolean unused = replay.add(entry);
+        for (LogEntryProto entry : entries(segment)) {
+          if (entry.getIndex() > replay.position().index()) {
+            boolean unused = replay.add(entry(entry));
           }
         }
       }
@@ -60,15 +71,15 @@ public final class StoredLog {
   }
 
   /* The package shows the format. Behind the last record there may be zeros. */
-  private static List<LogReplay.Entry> entries(Segment segment) throws IOException {
+  private static List<LogEntryProto> entries(Segment segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment.file());
-    List<LogReplay.Entry> entries = new ArrayList<>();
+    List<LogEntryProto> entries = new ArrayList<>();
     int at = HEADER_BYTES;
     while (at < bytes.length && bytes[at] != 0) {
       CodedInputStream head = CodedInputStream.newInstance(bytes, at, bytes.length - at);
       int length = head.readRawVarint32();
       at += head.getTotalBytesRead();
-      entries.add(entry(LogEntryProto.parseFrom(CodedInputStream.newInstance(bytes, at, length))));
+      entries.add(LogEntryProto.parseFrom(CodedInputStream.newInstance(bytes, at, length)));
       at += length + CRC_BYTES;
     }
     return entries;

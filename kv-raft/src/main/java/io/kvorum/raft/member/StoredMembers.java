@@ -2,10 +2,10 @@
 package io.kvorum.raft.member;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
@@ -23,15 +23,22 @@ public final class StoredMembers {
    * @param log directory of the log
    */
   public static Map<String, String> read(Path log) throws IOException {
+    return applied(log).map(StoredMembers::voters).orElse(Map.of());
+  }
+
+  /** The newest entry with members that the replica has applied, or got with a checkpoint. */
+  public static Optional<LogEntryProto> applied(Path log) throws IOException {
     Path file = log.resolve(FILE);
-    if (!Files.exists(file)) {
-      return Map.of();
-    }
-    try (InputStream bytes = Files.newInputStream(file)) {
-      return LogEntryProto.parseFrom(bytes).getConfigurationEntry().getPeersList().stream()
-          .collect(
-              Collectors.toUnmodifiableMap(
-                  peer -> peer.getId().toStringUtf8(), peer -> peer.getAddress()));
-    }
+    return Files.exists(file)
+        ? Optional.of(LogEntryProto.parseFrom(Files.readAllBytes(file)))
+        : Optional.empty();
+  }
+
+  /** The address of each voter that such an entry names. */
+  public static Map<String, String> voters(LogEntryProto entry) {
+    return entry.getConfigurationEntry().getPeersList().stream()
+        .collect(
+            Collectors.toUnmodifiableMap(
+                peer -> peer.getId().toStringUtf8(), peer -> peer.getAddress()));
   }
 }

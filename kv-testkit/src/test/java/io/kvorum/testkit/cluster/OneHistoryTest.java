@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -174,6 +175,38 @@ class OneHistoryTest {
       recovery.begin("apart", addresses.get(0));
     }
     assertThat(ready(alone(1, "apart").cluster("apart")).kv().get(KEY)).isEqualTo(APART);
+  }
+
+  @Test
+  void aFounderWithOnlyTheLogOfItsTimeAloneDoesNotGoOnAlone() throws IOException {
+    grown(1).get(0).close();
+    copy("n1", "older");
+    copy("n1", "unfinished");
+    // The directory of a founder that had lost its disk, and was stopped while it caught up.
+    Files.writeString(
+        folder.resolve("unfinished/IDENTITY"),
+        "cluster=kvorum\nreplica=n1\nmembers=n1 n2 n3\nremembers=false\n");
+    KvNode first = ready(seeded(1, "n1"));
+    KvNode second = ready(seeded(2, "n2"));
+    ready(seeded(3, "n3")).kv().put(KEY, APART);
+    first.close();
+    assertThat(second.awaitLeader(PATIENCE)).isNotEqualTo("n1");
+
+    try (KvNode older = start(seeded(1, "older"))) {
+      await().atMost(PATIENCE).until(() -> older.failure().isPresent());
+    }
+    KvNode again = start(seeded(1, "unfinished"));
+    assertThat(again.kv().get(KEY)).isEqualTo(APART);
+    await().atMost(PATIENCE).until(() -> again.ready().isYes());
+    assertThat(again.members()).hasSize(3);
+  }
+
+  private void copy(String from, String to) throws IOException {
+    try (Stream<Path> files = Files.walk(folder.resolve(from))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, folder.resolve(to).resolve(folder.resolve(from).relativize(file)));
+      }
+    }
   }
 
   /** Same names, same addresses, and a higher term: Raft alone would overwrite the old replica. */
