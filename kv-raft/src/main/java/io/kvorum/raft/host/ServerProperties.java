@@ -2,6 +2,7 @@
 package io.kvorum.raft.host;
 
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
@@ -18,11 +19,19 @@ final class ServerProperties extends RaftProperties {
   private static final String THREAD = "-groupManagement";
 
   private static final double HASTE = 0.1;
+  private static final int START_TIMEOUTS = 3;
 
   private final RaftProperties first;
   private final RaftProperties whileAlone = new RaftProperties();
+  private final RaftProperties afterStart = new RaftProperties();
   private final BooleanSupplier isAlone;
+  private final long startNanos;
+  private volatile long startedNanos = System.nanoTime();
   private volatile @Nullable RaftProperties added;
+
+  /* Ratis reads the lower bound, then the upper one. Both must come from one choice. */
+  @SuppressWarnings("ThreadLocalUsage")
+  private final ThreadLocal<RaftProperties> timeouts = ThreadLocal.withInitial(this::firstElection);
 
   /**
    * @param first settings of the first group
@@ -38,11 +47,17 @@ final class ServerProperties extends RaftProperties {
     // Ratis reads these for each election. A lone voter waits for no answers.
     Rpc.setFirstElectionTimeoutMin(whileAlone, Rpc.firstElectionTimeoutMin(first).multiply(HASTE));
     Rpc.setFirstElectionTimeoutMax(whileAlone, Rpc.firstElectionTimeoutMax(first).multiply(HASTE));
+    // Ratis keeps the short timeouts until it knows a leader. With votes that take longer, it never
+    // would.
+    Rpc.setFirstElectionTimeoutMin(afterStart, Rpc.timeoutMin(first));
+    Rpc.setFirstElectionTimeoutMax(afterStart, Rpc.timeoutMax(first));
+    this.startNanos = START_TIMEOUTS * Rpc.timeoutMax(first).toLong(TimeUnit.NANOSECONDS);
   }
 
   /** Begins to add a group with these settings; null when it is there. */
   void adding(@Nullable RaftProperties ofGroup) {
     added = ofGroup;
+    startedNanos = System.nanoTime();
   }
 
   @Override
@@ -50,7 +65,16 @@ final class ServerProperties extends RaftProperties {
     if (Thread.currentThread().getName().contains(THREAD)) {
       return Objects.requireNonNullElse(added, first).getRaw(name);
     }
-    String hasty = whileAlone.getRaw(name);
-    return hasty != null && isAlone.getAsBoolean() ? hasty : super.getRaw(name);
+    if (name.equals(Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY)) {
+      timeouts.set(firstElection());
+    }
+    return whileAlone.getRaw(name) == null ? super.getRaw(name) : timeouts.get().getRaw(name);
+  }
+
+  private RaftProperties firstElection() {
+    if (isAlone.getAsBoolean()) {
+      return whileAlone;
+    }
+    return System.nanoTime() - startedNanos < startNanos ? first : afterStart;
   }
 }

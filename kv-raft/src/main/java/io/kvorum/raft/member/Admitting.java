@@ -54,7 +54,6 @@ public final class Admitting implements AutoCloseable {
   /* One that starts so much later than a majority is no part of the first start, see the package. */
   private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-  private static final long ANSWER_MILLIS = 500;
   private static final long PAUSE_MILLIS = 100;
   private static final long LONG_PAUSE_MILLIS = 300;
   private static final long TOLD_AFTER_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -130,9 +129,12 @@ public final class Admitting implements AutoCloseable {
     try {
       long begin = System.nanoTime();
       while (!isClosing()) {
+        boolean waited = System.nanoTime() - begin >= patienceNanos;
         Map<String, String> silent = greet();
         long since = System.nanoTime() - begin;
-        boolean waited = since >= patienceNanos;
+        if (silent.containsValue(CompletionCause.NO_ANSWER)) {
+          others.waitLonger();
+        }
         if (met.values().stream().anyMatch(Standing::outdatesAsker)) {
           startAnew();
         } else if (admission.isComplete()) {
@@ -205,7 +207,7 @@ public final class Admitting implements AutoCloseable {
                     ? others.ask(peer, new PeerRequest.TermProbe(self)) // one of version 0.1
                     : CompletableFuture.completedFuture(answer))
         .thenApply(answer -> standing(peer, answer, now))
-        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+        .orTimeout(others.answerMillis(), TimeUnit.MILLISECONDS);
   }
 
   private Standing standing(String peer, PeerAnswer answer, long askedNanos) {

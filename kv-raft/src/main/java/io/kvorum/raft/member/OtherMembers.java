@@ -18,10 +18,13 @@ import java.util.function.BiFunction;
  */
 final class OtherMembers {
 
-  private static final long ANSWER_MILLIS = 500;
+  private static final long SHORTEST_ANSWER_MILLIS = 500;
+  private static final long LONGEST_ANSWER_MILLIS = 4_000;
 
   private final String self;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+
+  private long answerMillis = SHORTEST_ANSWER_MILLIS;
 
   /* Each with the name by which it is asked, or its address if the settings do not name it. */
   private Map<String, String> known = new TreeMap<>();
@@ -38,6 +41,16 @@ final class OtherMembers {
     this.self = self;
     this.peers = peers;
     members.stream().filter(id -> !id.equals(self)).forEach(id -> known.put(id, id));
+  }
+
+  /** How long an answer is waited for. */
+  long answerMillis() {
+    return answerMillis;
+  }
+
+  /** Too few have answered in time, perhaps because their disks or the network are slow. */
+  void waitLonger() {
+    answerMillis = Math.min(2 * answerMillis, LONGEST_ANSWER_MILLIS);
   }
 
   Set<String> names() {
@@ -61,7 +74,7 @@ final class OtherMembers {
                 .map(
                     member ->
                         ask(member, new PeerRequest.AskMembers())
-                            .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                            .orTimeout(answerMillis, TimeUnit.MILLISECONDS)
                             .handle((answer, e) -> told.put(member, toldBy(answer))))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
