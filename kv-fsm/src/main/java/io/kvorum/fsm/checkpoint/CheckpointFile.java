@@ -58,7 +58,6 @@ public final class CheckpointFile {
       if (installing.getAsBoolean() || !storage.newest().equals(Optional.of(checkpoint))) {
         return Optional.empty();
       }
-      storage.distrust(checkpoint);
       return Optional.of("the newest checkpoint is damaged: " + e.getMessage());
     }
   }

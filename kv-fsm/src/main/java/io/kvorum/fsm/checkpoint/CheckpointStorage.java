@@ -168,9 +168,9 @@ public final class CheckpointStorage implements StateMachineStorage {
     return checkpoint;
   }
 
-  /** A file of this checkpoint differs from its hash, so the next one takes over no hashes. */
-  void distrust(Checkpoint checkpoint) {
-    distrusted = checkpoint;
+  /** The next checkpoint takes over no hashes from the newest one. */
+  void distrustNewest() {
+    distrusted = newest().orElse(null);
   }
 
   /** What has come of a checkpoint from the leader. */

@@ -315,6 +315,14 @@ public final class Checkpointer {
     return CheckpointFile.newest(checkpoints, () -> paused);
   }
 
+  /**
+   * Has the next checkpoint hash all files anew. All tables must have passed their block checksums:
+   * a damaged one would get a valid hash.
+   */
+  public void distrustHashes() {
+    checkpoints.distrustNewest();
+  }
+
   /** Takes no checkpoints, or does so again: one of a damaged store may stop the replica. */
   public void suspend(boolean suspend) {
     suspended = suspend;

@@ -173,6 +173,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
       LOG.warn("{}: the damaged store was replaced by a copy from another replica", name);
       renewCheckpoint();
     } else if (finds(checkpointer.files(), CheckpointFile::damage)) {
+      checkpointer.distrustHashes();
       renewCheckpoint();
     }
     damage = Optional.empty();
