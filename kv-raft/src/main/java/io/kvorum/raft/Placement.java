@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Keeps the further groups in step with the nodes, by a {@link Census}: a node takes up the groups
@@ -276,7 +277,10 @@ final class Placement implements FurtherGroups {
                           + node
                           + " could strand the groups "
                           + stranded
-                          + ", which have no majority that answers: start their members first");
+                          + ", which have no majority that answers: start their members first."
+                          + " If all disks of a group are gone for good, start "
+                          + node
+                          + ", on an empty directory if need be, and remove it while it runs");
                 }
               } else if (!counting.isEmpty()) {
                 throw new InvalidArgumentException(
@@ -284,15 +288,34 @@ final class Placement implements FurtherGroups {
                         + node
                         + " is a member of the groups "
                         + counting.stream().map(Census.View::group).toList()
-                        + ": let another node take part with groups().join(name), wait until it is ready, and remove "
-                        + node
-                        + " from each of these groups first");
+                        + ": "
+                        + counting.stream()
+                            .map(view -> wayOut(view, node, routed))
+                            .collect(Collectors.joining("; ")));
               }
               return CompletableFuture.allOf(
                   counting.stream()
                       .map(view -> removeFrom(view, remove))
                       .toArray(CompletableFuture<?>[]::new));
             });
+  }
+
+  private static String wayOut(Census.View view, String node, List<String> routed) {
+    String name = '"' + view.group() + '"';
+    String move =
+        "call groups().join("
+            + name
+            + ") on another node, wait until that is ready, and remove "
+            + node
+            + " from the group";
+    return view.members().size() == 1 && !routed.contains(view.group())
+        ? "call groups().remove("
+            + name
+            + ", deleteData) on "
+            + node
+            + ", or, to keep the group, "
+            + move
+        : move;
   }
 
   /* All members are asked, and the leader among them does it. */

@@ -147,8 +147,12 @@ public final class BackupParts {
 
   /** Names the keys whose large values a backup lacks, for a message. */
   public static String lacking(List<byte[]> keys) {
-    return "lacks large values whose bytes were on no replica, of the keys "
-        + keys.stream().limit(SHOWN_KEYS).map(BackupParts::shown).collect(Collectors.joining(", "))
+    return "lacks large values whose bytes were on no replica, of the keys " + shown(keys);
+  }
+
+  /** The first of these keys, for a message. */
+  public static String shown(List<byte[]> keys) {
+    return keys.stream().limit(SHOWN_KEYS).map(BackupParts::shown).collect(Collectors.joining(", "))
         + (keys.size() > SHOWN_KEYS ? " and " + (keys.size() - SHOWN_KEYS) + " more" : "");
   }
 

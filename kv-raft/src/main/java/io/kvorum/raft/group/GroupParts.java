@@ -7,6 +7,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.PartReads;
 import io.kvorum.fsm.wire.Part;
+import io.kvorum.raft.backup.BackupParts;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.health.CaughtUp;
@@ -34,6 +35,7 @@ final class GroupParts implements PartUser, CaughtUp.Parts {
   private final PartSource source;
   private final Host host;
   private final PartBacklog backlog;
+  private volatile boolean isStalled; // the newest fetch waits for a member that does not answer
 
   /**
    * @param others names of the other members
@@ -70,7 +72,14 @@ final class GroupParts implements PartUser, CaughtUp.Parts {
 
   @Override
   public boolean fetch(Part part, Deadline deadline) {
-    return source.fetch(part, deadline);
+    try {
+      boolean isHere = source.fetch(part, deadline);
+      isStalled = false;
+      return isHere;
+    } catch (KvException e) {
+      isStalled = e instanceof UnavailableException;
+      throw e;
+    }
   }
 
   @Override
@@ -111,8 +120,18 @@ final class GroupParts implements PartUser, CaughtUp.Parts {
     }
   }
 
-  private static String toFetch(int parts) {
-    return parts + " parts of large values are still to be fetched";
+  private String toFetch(int parts) {
+    return parts
+        + " parts of large values are still to be fetched"
+        + (isStalled ? ", and no member that answers has given them" : "");
+  }
+
+  /* A silent member may hold the only copy, so only the operator can give it up. */
+  private String advice(Set<Part> missing) {
+    return ". They belong to the keys "
+        + BackupParts.shown(PartReads.keys(store, missing))
+        + ". Start the silent members. If a disk is gone for good, start its member on an empty"
+        + " directory: parts that no member holds then count as lost";
   }
 
   /** Tells another replica, or this one, whether nothing is missing here. */
@@ -122,9 +141,10 @@ final class GroupParts implements PartUser, CaughtUp.Parts {
         .thenApplyAsync(
             position -> {
               if (request.upload() != 0 || lacking(request.index()).isPresent()) {
-                int missing = missing(request.upload()).size();
-                if (missing > 0) {
-                  throw new UnavailableException(toFetch(missing), null);
+                Set<Part> missing = missing(request.upload());
+                if (!missing.isEmpty()) {
+                  String advice = isStalled && request.upload() == 0 ? advice(missing) : "";
+                  throw new UnavailableException(toFetch(missing.size()) + advice, null);
                 }
               }
               return new PeerAnswer.Done();

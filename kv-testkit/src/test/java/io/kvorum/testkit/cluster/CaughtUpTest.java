@@ -89,7 +89,7 @@ final class CaughtUpTest {
     nodes.put(2, described(2).join(address(1)).start());
     assertThatThrownBy(() -> node(1).replaceMember("n1", "n2", address(2), PATIENCE))
         .isInstanceOf(InvalidArgumentException.class)
-        .hasMessageContaining("groups [a]");
+        .hasMessageContainingAll("groups [a]", "groups().remove(\"a\"", "groups().join(\"a\")");
     KvGroup joined = node(2).groups().join("a");
     awaitReady();
     assertThat(parts(2)).hasSize(4);
@@ -177,6 +177,54 @@ final class CaughtUpTest {
           .atMost(PATIENCE)
           .until(() -> node.ready().reason().endsWith("1 parts of large values are lost"));
     }
+  }
+
+  @Test
+  void aHostWithTheOnlyCopyOfAPartIsRemovedOnceItRunsEmpty() throws IOException {
+    found(1, 2, 3);
+    write(node(1).kv(), FIRST);
+    String part = "parts/" + parts(1).get(0).getFileName();
+    close();
+    lose(3);
+    for (int n = 1; n <= 2; n++) {
+      Files.deleteIfExists(folder.resolve("n" + n).resolve(part));
+      nodes.put(n, described(n).group(members(1, 2, 3)).start());
+    }
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> node(1).removeMember("n3", Duration.ofSeconds(1)))
+                    .hasMessageContainingAll("the keys \"large\"", "on an empty directory"));
+    startEmptyAndRemoveThird();
+    await()
+        .atMost(PATIENCE)
+        .until(() -> node(1).ready().reason().endsWith("1 parts of large values are lost"));
+  }
+
+  @Test
+  void aHostWithTheOnlyCopyOfARoutedGroupIsRemovedOnceItRunsEmpty() throws IOException {
+    found(1, 2, 3);
+    host("a", 3);
+    node(3).groups().route(Routes.all("a"));
+    for (KvNode node : nodes.values()) {
+      assertThat(node.groups().sharded().get(KEY)).isNull(); // it knows the routes now
+    }
+    lose(3);
+    assertThatThrownBy(() -> node(1).removeMember("n3", PATIENCE))
+        .hasMessageContainingAll("strand the groups [a]", "start n3, on an empty directory");
+    startEmptyAndRemoveThird();
+  }
+
+  private void startEmptyAndRemoveThird() throws IOException {
+    nodes.put(3, described(3).group(members(1, 2, 3)).start());
+    awaitReady();
+    await("the leader's link to it is up again")
+        .atMost(PATIENCE)
+        .ignoreExceptionsInstanceOf(InvalidArgumentException.class)
+        .untilAsserted(() -> node(1).removeMember("n3", PATIENCE));
+    lose(3);
+    awaitReady();
   }
 
   @Test
