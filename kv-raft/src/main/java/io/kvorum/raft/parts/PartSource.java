@@ -141,12 +141,12 @@ public final class PartSource {
     Set<String> asked = others.get();
     int without = 0;
     for (String member : asked) {
+      // A silent member leaves time for those after it.
+      long shareMillis = deadline.remainingMillis() / (asked.size() - failures.size());
       try {
         PeerAnswer answer =
             ask.apply(member, new PeerRequest.FetchPart(part))
-                .orTimeout(
-                    Math.max(1, deadline.atMost(ANSWER_MILLIS).remainingMillis()),
-                    TimeUnit.MILLISECONDS)
+                .orTimeout(Math.max(1, Math.min(shareMillis, ANSWER_MILLIS)), TimeUnit.MILLISECONDS)
                 .join();
         if (!(answer instanceof PeerAnswer.PartIs found)) {
           failures.put(member, answer.toString());

@@ -7,11 +7,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Part;
 import io.kvorum.raft.call.Deadline;
+import io.kvorum.raft.peer.PeerAnswer;
+import io.kvorum.raft.peer.PeerRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +86,25 @@ final class PartSourceTest {
     assertThatThrownBy(this::fetch).isInstanceOf(UnavailableException.class);
     store("b");
     assertThat(fetch()).isTrue();
+  }
+
+  @Test
+  void aSilentMemberLeavesTimeForTheNext() {
+    store("c");
+    nodes.silent.put("b", 0);
+    List<String> members = new ArrayList<>(List.of("b", "c"));
+    IntStream.range(0, 40).forEach(i -> members.add("unasked" + i)); // they make the share short
+    PeerAnswer held = nodes.ask("c", new PeerRequest.FetchPart(PART)).join();
+    source =
+        new PartSource(
+            nodes.node("a"),
+            false,
+            () -> new TreeSet<>(members),
+            (id, request) ->
+                id.equals("c") ? CompletableFuture.completedFuture(held) : nodes.ask(id, request));
+    Deadline deadline = Deadline.after(Duration.ofSeconds(25));
+    assertThat(source.read(PART, deadline)).isEqualTo(CONTENT);
+    assertThat(deadline.hasPassed()).isFalse();
   }
 
   private boolean fetch() {
