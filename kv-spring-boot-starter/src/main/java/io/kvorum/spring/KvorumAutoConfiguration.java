@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
-import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.metrics.KvorumMetrics;
 import io.kvorum.raft.KvNode;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -29,6 +30,7 @@ public class KvorumAutoConfiguration {
 
   static final String NODE = "kvNode";
 
+  private static final Logger LOG = LoggerFactory.getLogger(KvorumAutoConfiguration.class);
   private static final String HEALTH_OF_BOOT_3 =
       "org.springframework.boot.actuate.health.HealthIndicator";
 
@@ -48,9 +50,10 @@ public class KvorumAutoConfiguration {
       ObjectProvider<KvNodeCustomizer> customizers) {
     if (ClassUtils.isPresent(HEALTH_OF_BOOT_3, null)
         && environment.getProperty("management.health.kvorum.enabled", Boolean.class, true)) {
-      throw new KvException(
-          "its health needs Spring Boot 4, so the probes would say UP without a majority; upgrade,"
-              + " or set management.health.kvorum.enabled=false and report KvNode.ready() yourself");
+      LOG.warn(
+          "Kvorum's health entries are missing: they need Spring Boot 4. The probes say UP even"
+              + " without a majority. Upgrade, or report KvNode.ready() yourself and set"
+              + " management.health.kvorum.enabled=false");
     }
     binding.values().names().refuseUnknown();
     KvNode.Builder builder = properties.builder(binding.values());

@@ -84,7 +84,7 @@ final class PropertyValues {
   /** A bare number counts milliseconds, so a small one was most likely meant in another unit. */
   @Nullable Duration duration(String name) {
     String text = text(name);
-    if (text != null && text.strip().matches("[1-9]\\d{0,2}")) {
+    if (text != null && text.strip().matches("[1-9]\\d?")) {
       throw refused(PropertyNames.full(name), text, "add a unit: ms, s, m or h");
     }
     return of(name, Duration.class, "times such as 500ms, 10s or 1h");

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.asm.ClassWriter;
+import org.springframework.asm.Opcodes;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.env.YamlPropertySourceLoader;
@@ -94,14 +96,14 @@ class PropertiesTest {
     KvorumProperties read =
         bind(
             "dataDir: io, join: ['127.0.0.1:1', '127.0.0.1:2'], memory-budget: 512Mi,"
-                + " disk-reserve: 1.5 GiB, max-value-size: 2m, request-timeout: 30000, sync-mode: nosync",
+                + " disk-reserve: 1.5 GiB, max-value-size: 2m, request-timeout: 500, sync-mode: nosync",
             Map.of());
     assertThat(read.dataDir()).as("a folder of the class path, too").isEqualTo(Path.of("io"));
     assertThat(read.join()).isEqualTo("127.0.0.1:1,127.0.0.1:2");
     assertThat(read.memoryBudget()).isEqualTo(DataSize.ofMegabytes(512));
     assertThat(read.diskReserve()).isEqualTo(DataSize.ofMegabytes(1536));
     assertThat(read.maxValueSize()).isEqualTo(DataSize.ofMegabytes(2));
-    assertThat(read.requestTimeout()).hasSeconds(30);
+    assertThat(read.requestTimeout()).hasMillis(500);
     assertThat(read.syncMode()).isEqualTo(SyncMode.NOSYNC);
     assertThat(bind("join: '', data-dir: 'file:a%20b'", Map.of()).dataDir())
         .isEqualTo(Path.of("a b"));
@@ -141,6 +143,32 @@ class PropertiesTest {
     assertThatThrownBy(() -> bind("id: n1", Map.of(name, "127.0.0.1:1")))
         .rootCause()
         .hasMessageContaining("is no property");
+  }
+
+  @Test
+  void theActuatorOfBoot3DoesNotStopTheStart() throws IOException {
+    ClassWriter type = new ClassWriter(0);
+    type.visit(
+        Opcodes.V17,
+        Opcodes.ACC_PUBLIC,
+        "org/springframework/boot/actuate/health/HealthIndicator",
+        null,
+        "java/lang/Object",
+        null);
+    byte[] code = type.toByteArray();
+    ClassLoader usual = Thread.currentThread().getContextClassLoader();
+    class WithActuator extends ClassLoader {
+      WithActuator() {
+        super(usual);
+        defineClass(null, code, 0, code.length);
+      }
+    }
+    Thread.currentThread().setContextClassLoader(new WithActuator());
+    try {
+      assertThat(bind("id: n1", Map.of()).id()).isEqualTo("n1");
+    } finally {
+      Thread.currentThread().setContextClassLoader(usual);
+    }
   }
 
   @Test
