@@ -7,11 +7,12 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out committed entries on a store that belongs to no running replica, up to a commit
+ * Carries out committed entries on a store that no running replica applies to, up to a commit
  * timestamp. The store then holds what the replicas held at that moment.
  */
 public final class LogReplay implements AutoCloseable {
@@ -23,7 +24,15 @@ public final class LogReplay implements AutoCloseable {
    *
    * @param command as in the log; null if it holds none
    */
-  public record Entry(LogPosition position, @Nullable ByteString command) {}
+  public record Entry(LogPosition position, @Nullable ByteString command) {
+
+    /** Of an entry of Ratis. */
+    public static Entry of(LogEntryProto entry) {
+      return new Entry(
+          new LogPosition(entry.getTerm(), entry.getIndex()),
+          entry.hasStateMachineLogEntry() ? entry.getStateMachineLogEntry().getLogData() : null);
+    }
+  }
 
   private final CheckpointableStore store;
   private final long upTo;

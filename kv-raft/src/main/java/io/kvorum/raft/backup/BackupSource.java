@@ -32,7 +32,6 @@ import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /** What backups are taken from: the checkpoints and the log of a replica that runs. Thread-safe. */
@@ -203,11 +202,6 @@ public final class BackupSource {
   /** An entry of the log; null if the log does not have it any more. */
   LogReplay.@Nullable Entry entry(long index) throws IOException {
     LogEntryProto entry = log.get(index);
-    if (entry == null) {
-      return null;
-    }
-    ByteString command =
-        entry.hasStateMachineLogEntry() ? entry.getStateMachineLogEntry().getLogData() : null;
-    return new LogReplay.Entry(new LogPosition(entry.getTerm(), entry.getIndex()), command);
+    return entry == null ? null : LogReplay.Entry.of(entry);
   }
 }

@@ -29,7 +29,7 @@ public final class StoredLog {
     for (int i = segments.size() - 1; i >= 0; i--) {
       List<LogEntryProto> entries = entries(segments.get(i));
       if (!entries.isEmpty()) {
-        return Optional.of(entry(entries.get(entries.size() - 1)).position());
+        return Optional.of(LogReplay.Entry.of(entries.get(entries.size() - 1)).position());
       }
     }
     return Optional.empty();
@@ -62,7 +62,7 @@ public final class StoredLog {
       for (Segment segment : Segment.in(directory)) {
         for (LogEntryProto entry : entries(segment)) {
           if (entry.getIndex() > replay.position().index()) {
-            boolean unused = replay.add(entry(entry));
+            boolean unused = replay.add(LogReplay.Entry.of(entry));
           }
         }
       }
@@ -83,12 +83,5 @@ public final class StoredLog {
       at += length + CRC_BYTES;
     }
     return entries;
-  }
-
-  /** An entry of Ratis, for a replay. */
-  public static LogReplay.Entry entry(LogEntryProto entry) {
-    return new LogReplay.Entry(
-        new LogPosition(entry.getTerm(), entry.getIndex()),
-        entry.hasStateMachineLogEntry() ? entry.getStateMachineLogEntry().getLogData() : null);
   }
 }
