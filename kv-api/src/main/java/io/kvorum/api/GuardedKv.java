@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -15,31 +16,30 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A store whose writes are transactions that look at a guard first. */
-final class GuardedKv implements ReplicatedKv {
+record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
 
   private static final String NO_STREAM =
       "a stream cannot be guarded; write it under a new key, then put the name of that key";
   private static final String NO_PREFIX =
       "deletePrefix cannot be guarded; scan the range and delete its keys in a transaction";
 
-  private final ReplicatedKv kv;
-  private final Guard guard;
-
-  /** A transaction is checked once: a second check would judge the transaction's own writes. */
-  private final Set<Transaction> passed =
-      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
-
-  GuardedKv(ReplicatedKv kv, Guard guard) {
-    this.kv = kv;
-    this.guard = guard;
-  }
+  /**
+   * A guard checks a transaction once: a second check would judge the transaction's own writes. The
+   * guards are held weakly too, since one may refer to its transaction.
+   */
+  private static final Map<Transaction, Set<Guard>> PASSED =
+      Collections.synchronizedMap(new WeakHashMap<>());
 
   /** Makes the commit of a transaction depend on all guards of a store, if it has any. */
   static void checkGuards(ReplicatedKv store, Transaction tx) {
-    if (store instanceof GuardedKv guarded && !guarded.passed.contains(tx)) {
+    if (store instanceof GuardedKv guarded) {
       checkGuards(guarded.kv, tx);
-      guarded.guard.check(tx);
-      guarded.passed.add(tx);
+      Set<Guard> passed =
+          PASSED.computeIfAbsent(tx, first -> Collections.newSetFromMap(new WeakHashMap<>()));
+      if (!passed.contains(guarded.guard)) {
+        guarded.guard.check(tx);
+        passed.add(guarded.guard);
+      }
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.Guard;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
@@ -107,6 +108,25 @@ class MapsAndLocksTest {
   }
 
   @Test
+  void aGuardChecksATransactionOnceThroughAllItsViews() {
+    KvMap<String, String> month = map(kv, "month/");
+    Guard isOpen =
+        tx -> {
+          if (month.in(tx).get("closed") != null) {
+            throw new IllegalStateException("closed");
+          }
+        };
+    transact(
+        kv.guardedBy(isOpen),
+        tx -> {
+          month.in(tx).put("closed", "yes");
+          month.guardedBy(isOpen).in(tx).put("sum", "7");
+        });
+    assertThatThrownBy(() -> month.guardedBy(isOpen).put("sum", "8")).hasMessage("closed");
+    assertThat(month.get("sum")).isEqualTo("7");
+  }
+
+  @Test
   @Tag("slow")
   void aMapNeverWritesIntoAnotherStore() {
     String members = node.id() + "=" + node.members().values().iterator().next().address();
@@ -140,6 +160,12 @@ class MapsAndLocksTest {
             .atMost(PATIENCE)
             .untilAsserted(
                 () -> assertThat(mirror.stream()).containsExactly(Map.entry("there", "v")));
+        namesake.close();
+        mirror.moveTo(map(kv, "moved/"));
+        Awaitility.await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () -> assertThat(mirror.stream()).containsExactly(Map.entry("here", "v")));
       }
     }
   }

@@ -56,6 +56,7 @@ import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.submit.ReserveGate;
 import io.kvorum.raft.submit.Route;
 import io.kvorum.raft.submit.Submitter;
+import io.kvorum.raft.txn.StoreId;
 import io.kvorum.raft.upkeep.Upkeep;
 import io.kvorum.raft.watch.Watches;
 import io.kvorum.store.MemoryBudget;
@@ -309,7 +310,14 @@ public final class GroupReplica {
     CallThreads threads = host.threads();
     Observation observation = state.observation();
     GroupGround ground =
-        new GroupGround(state.store(), writes, server, state.applied(), readPoints, serving);
+        new GroupGround(
+            state.store(),
+            writes,
+            server,
+            state.applied(),
+            readPoints,
+            serving,
+            new StoreId(server.group(), host.directory().identity()::history));
     return new NodeKv(
         new NodeReads(
             call -> state.store(), largeReads, readPoints, threads, serving, observation.times()),

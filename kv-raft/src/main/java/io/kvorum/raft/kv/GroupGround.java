@@ -31,14 +31,15 @@ public final class GroupGround implements TransactionGround<GroupGround.Snapshot
       GroupServer server,
       AppliedWaiters applied,
       ReadPoint readPoints,
-      Serving serving) {
+      Serving serving,
+      StoreId storeId) {
     this.store = store;
     this.writes = writes;
     this.server = server;
     this.applied = applied;
     this.readPoints = readPoints;
     this.serving = serving;
-    this.storeId = new StoreId(server.group(), store);
+    this.storeId = storeId;
   }
 
   /**

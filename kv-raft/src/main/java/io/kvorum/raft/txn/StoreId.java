@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.txn;
 
-import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.KvException;
 import io.kvorum.api.Transaction;
-import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.store.ArgumentChecks;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells stores apart. Two replicas are of the same store if their group has the same name and the
@@ -16,23 +15,27 @@ import java.util.UUID;
 public final class StoreId {
 
   private final UUID group;
-  private final CheckpointableStore replica;
+  private final Supplier<@Nullable UUID> history;
   private final boolean isSharded;
 
-  /** Of one group. */
-  public StoreId(UUID group, CheckpointableStore replica) {
-    this(group, replica, false);
+  /**
+   * Of one group.
+   *
+   * @param history gives its id, also after the replica has closed; null while it is not known
+   */
+  public StoreId(UUID group, Supplier<@Nullable UUID> history) {
+    this(group, history, false);
   }
 
-  private StoreId(UUID group, CheckpointableStore replica, boolean isSharded) {
+  private StoreId(UUID group, Supplier<@Nullable UUID> history, boolean isSharded) {
     this.group = group;
-    this.replica = replica;
+    this.history = history;
     this.isSharded = isSharded;
   }
 
   /** Of the store over several groups whose routes this group holds. */
   public StoreId sharded() {
-    return new StoreId(group, replica, true);
+    return new StoreId(group, history, true);
   }
 
   /** See {@link io.kvorum.api.ReplicatedKv#owns}. */
@@ -48,10 +51,6 @@ public final class StoreId {
   }
 
   private Optional<UUID> history() {
-    try {
-      return Lineage.of(replica).current().map(Lineage.History::id);
-    } catch (IllegalStateException | KvException e) {
-      return Optional.empty(); // the replica is closed or has failed; its maps outlive it
-    }
+    return Optional.ofNullable(history.get());
   }
 }
