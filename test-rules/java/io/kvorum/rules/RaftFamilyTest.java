@@ -5,12 +5,14 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.resolvers.SelectedClassResolverFromClasspath;
 import com.tngtech.archunit.lang.ArchRule;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
@@ -54,9 +56,20 @@ final class RaftFamilyTest {
         || (owner.isAssignableTo(MvccStore.class) && access.getName().contains("Raft"));
   }
 
+  /* No library has a store, and reading their classes takes longer than the rest. */
+  private static JavaClasses withoutLibraries(Supplier<JavaClasses> reading) {
+    return ArchConfiguration.withThreadLocalScope(
+        settings -> {
+          settings.setClassResolver(SelectedClassResolverFromClasspath.class);
+          settings.setClassResolverArguments("io.kvorum");
+          return reading.get();
+        });
+  }
+
   @Test
   void onlyTheStateMachineUsesIt() {
-    JavaClasses module = new ClassFileImporter().importPath(Path.of("target", "classes"));
+    JavaClasses module =
+        withoutLibraries(() -> new ClassFileImporter().importPath(Path.of("target", "classes")));
 
     assertThat(module).isNotEmpty();
     RULE.check(module);
@@ -64,7 +77,8 @@ final class RaftFamilyTest {
 
   @Test
   void plantedCallsAndMethodReferencesAreFound() {
-    JavaClasses planted = new ClassFileImporter().importClasses(Planted.class);
+    JavaClasses planted =
+        withoutLibraries(() -> new ClassFileImporter().importClasses(Planted.class));
 
     assertThatThrownBy(() -> RULE.check(planted))
         .hasMessageContainingAll(

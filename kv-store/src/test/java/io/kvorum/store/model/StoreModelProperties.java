@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /**
  * Random actions on the model and on the stores: each action ends the same way, and after each one
@@ -55,6 +56,7 @@ class StoreModelProperties {
   }
 
   @Property(tries = 10, shrinking = ShrinkingMode.OFF)
+  @Tag("slow")
   void storeOnDiskDoesWhatTheModelDoesAndWritesTheSameStreams(
       @ForAll long seed, @ForAll SyncMode mode) throws IOException {
     for (int run = 0; run < Math.max(1, 2 * EFFORT); run++) {
