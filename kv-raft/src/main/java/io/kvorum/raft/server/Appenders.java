@@ -50,6 +50,10 @@ import org.jspecify.annotations.Nullable;
  * CatchUp} says. Ratis sends it instead of them, holds each part in memory for some seconds after
  * it was answered, waits without a limit for the end, and lets go of the log behind the checkpoint.
  *
+ * <p>They send only heartbeats to a replica that has long been silent. One on an empty directory
+ * refuses entries until the others have answered its greeting. Ratis sends the entries again and
+ * again, and on a slow link those answers then never come in time.
+ *
  * <p>Ratis makes it by its name, see {@link RpcType#valueOf}.
  */
 public final class Appenders implements RpcType {
@@ -57,6 +61,7 @@ public final class Appenders implements RpcType {
   private static final String ADMISSIONS = "kvorum.admissions";
   private static final String DIALLING = "kvorum.dialling";
   private static final String FOLLOWERS = "kvorum.followers";
+  private static final int AWAY_TIMEOUTS = 3;
 
   /**
    * Has a server that is built with these parameters ask for votes only as far as this allows, and
@@ -106,10 +111,13 @@ public final class Appenders implements RpcType {
     private final AwaitForSignal signal = new KeptSignal(getFollowerId());
 
     /* Decided once for each pass of the appender's thread, which asks in this order. */
-    private boolean checkpointWaits;
+    private boolean entriesWait;
 
     /* The commit index that the follower is to hear of before the next heartbeat is due. */
     private final AtomicLong owed = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
+
+    /* The match index when the follower last said that its log is shorter. */
+    private final AtomicLong denied = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
 
     Appender(
         RaftServer.Division server, LeaderState state, FollowerInfo follower, Followers followers) {
@@ -220,13 +228,28 @@ public final class Appenders implements RpcType {
       return previous == null && sent != null && sent.getIndex() == nextIndex - 1 ? sent : previous;
     }
 
+    /*
+     * A follower that has lost its directory lacks entries that it has acknowledged. Ratis believes
+     * that only from the answer to an append, and forgets the append when a heartbeat passes it. On
+     * a slow link that happens each time. One such answer may be a late one; the second is believed.
+     */
+    @Override
+    protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
+      long next = super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
+      long match = matchIndex();
+      return replyNextIndex <= match && denied.getAndSet(match) == match
+          ? Math.min(next, replyNextIndex)
+          : next;
+    }
+
     /* Never what Ratis is to send. */
     @Override
     public @Nullable SnapshotInfo shouldInstallSnapshot() {
       catchUp.look(this::isHeldBack);
       boolean there = getServer().getStateMachine().getLatestSnapshot() != null;
-      checkpointWaits = there && !isReached() && shouldInstallSnapshot(true);
-      if (checkpointWaits && !isSilent()) {
+      boolean checkpointWaits = there && !isReached() && shouldInstallSnapshot(true);
+      entriesWait = checkpointWaits || isSilent(AWAY_TIMEOUTS);
+      if (checkpointWaits && !isSilent(1)) {
         catchUp.sendCheckpoint();
       }
       return null;
@@ -248,9 +271,9 @@ public final class Appenders implements RpcType {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
         long callId, boolean heartbeat) throws RaftLogIOException {
-      return checkpointWaits && getHeartbeatWaitTimeMs() > 0
+      return entriesWait && getHeartbeatWaitTimeMs() > 0
           ? null
-          : stamped(super.newAppendEntriesRequest(callId, heartbeat || checkpointWaits));
+          : stamped(super.newAppendEntriesRequest(callId, heartbeat || entriesWait));
     }
 
     private @Nullable AppendEntriesRequestProto stamped(
@@ -273,13 +296,13 @@ public final class Appenders implements RpcType {
 
     @Override
     public long getWaitTimeMs() {
-      return checkpointWaits ? getHeartbeatWaitTimeMs() : super.getWaitTimeMs();
+      return entriesWait ? getHeartbeatWaitTimeMs() : super.getWaitTimeMs();
     }
 
     /* Nobody has answered a new leader yet. */
-    private boolean isSilent() {
+    private boolean isSilent(long electionTimeouts) {
       long silentMs = getFollower().getLastRpcResponseTime().elapsedTimeMs();
-      return silentMs >= getServer().properties().maxRpcTimeoutMs();
+      return silentMs >= electionTimeouts * getServer().properties().maxRpcTimeoutMs();
     }
   }
 }
