@@ -157,6 +157,7 @@ public final class Chaos {
       operator.found(replicas);
       nodes.awaitWhole();
       long end = System.nanoTime() + options.time().toNanos(); // however long the start took
+      maker.endAt(end);
       for (int number = 1;
           number == 1 || (plan.hasNext() && System.nanoTime() - end < 0);
           number++) {

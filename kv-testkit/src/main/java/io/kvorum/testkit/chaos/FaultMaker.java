@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ final class FaultMaker {
   private final @Nullable SlowDiskHosts disks;
   private final Operator operator;
   private final Nodes nodes;
+  private BooleanSupplier isOver = () -> false;
 
   /**
    * @param disks null if no step delays fsync
@@ -47,6 +49,11 @@ final class FaultMaker {
     this.disks = disks;
     this.operator = operator;
     this.nodes = new Nodes(cluster);
+  }
+
+  /** Lets the exchange of all disks or hosts end early, after a node, once the time is over. */
+  void endAt(long nanos) {
+    isOver = () -> System.nanoTime() - nanos >= 0;
   }
 
   /** To whom this happens: a member, or the host of one that is to come. */
@@ -145,16 +152,7 @@ final class FaultMaker {
       case FLIP_BIT -> flipBit(victim, new Random(step.millis()));
       case TRANSFER -> nodes.insist(cluster.others(victim).get(0), "LEAD");
       case ROLLING_RESTART -> operator.restartInTurn();
-      case NEW_DISKS -> {
-        for (String id : cluster.ids()) {
-          operator.exchangeDisk(id);
-        }
-      }
-      case NEW_HOSTS -> {
-        for (String id : cluster.ids()) {
-          operator.exchangeHost(id, operator.spareHost());
-        }
-      }
+      case NEW_DISKS, NEW_HOSTS -> exchangeAll(step.fault());
       case NEW_AUTHORITY -> {
         operator.changeAuthority();
         cluster.restart(victim); // only new connections use the new files
@@ -179,6 +177,19 @@ final class FaultMaker {
       }
     }
     killer.join();
+  }
+
+  private void exchangeAll(Fault fault) throws InterruptedException {
+    for (String id : cluster.ids()) {
+      if (fault == Fault.NEW_DISKS) {
+        operator.exchangeDisk(id);
+      } else {
+        operator.exchangeHost(id, operator.spareHost());
+      }
+      if (isOver.getAsBoolean()) {
+        return;
+      }
+    }
   }
 
   private void delayFsync(Step step, String id, long millis) throws InterruptedException {

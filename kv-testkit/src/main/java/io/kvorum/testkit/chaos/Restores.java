@@ -39,12 +39,7 @@ final class Restores {
     if (!report.isSound()) {
       throw new AssertionError("the backups are broken: " + report.problems());
     }
-    for (long mark : backups.marks()) {
-      if (!covers(report, mark)) {
-        throw new AssertionError(
-            "commit " + mark + " was kept, and the backups restore only " + report.spans());
-      }
-    }
+    checkMarks("the backups pass the check", report);
     List<Long> moments =
         Stream.concat(past.commits().stream(), backups.marks().stream())
             .filter(commit -> covers(report, commit))
@@ -53,6 +48,15 @@ final class Restores {
     restore("the restore of commit " + moment, moment);
     damage(restore("the restore of the newest state", MvccStore.LATEST));
     return moment;
+  }
+
+  private void checkMarks(String what, BackupReport report) {
+    for (long mark : backups.marks()) {
+      if (!covers(report, mark)) {
+        throw new AssertionError(
+            what + ", and have lost commit " + mark + ": they restore " + report.spans());
+      }
+    }
   }
 
   private static boolean covers(BackupReport report, long commit) {
@@ -64,7 +68,7 @@ final class Restores {
     Path file =
         Collections.max(
             Directories.files(backups.folder(), "log-[0-9_]+"),
-            Comparator.comparingLong(log -> log.toFile().lastModified()));
+            Comparator.comparingLong(log -> log.toFile().length()));
     byte[] sound = Files.readAllBytes(file);
     checkDamaged(FlippedBit.in(file, random).toString(), newest);
     Files.write(file, Arrays.copyOf(sound, sound.length / 2));
@@ -73,8 +77,11 @@ final class Restores {
   }
 
   private void checkDamaged(String damage, long newest) throws IOException {
-    if (BackupFolder.verify(backups.folder()).isSound()) {
-      String what = "the backups pass the check with " + damage + ", but their restore";
+    BackupReport report = BackupFolder.verify(backups.folder());
+    if (report.isSound()) {
+      String passes = "the backups pass the check with " + damage;
+      checkMarks(passes, report);
+      String what = passes + ", but their restore";
       if (restore(what, MvccStore.LATEST) != newest) {
         throw new AssertionError(what + " ends before commit " + newest);
       }
