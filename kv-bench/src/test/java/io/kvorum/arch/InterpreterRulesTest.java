@@ -36,7 +36,11 @@ final class InterpreterRulesTest {
           .dependOnClassesThat(
               DescribedPredicate.describe(
                   "are clocks, random numbers, the environment, threads or IO",
-                  InterpreterRulesTest::isOutsideWorld));
+                  InterpreterRulesTest::isOutsideWorld))
+          .orShould()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "it draws a UUID", access -> access.getName().equals("randomUUID")));
 
   private static boolean isOutsideWorld(JavaClass type) {
     String name = type.getName();
@@ -46,7 +50,6 @@ final class InterpreterRulesTest {
         || name.equals("java.lang.ProcessHandle")
         || name.equals("java.util.Random")
         || name.equals("java.util.SplittableRandom")
-        || name.equals("java.util.UUID")
         || name.equals("java.util.Date")
         || name.startsWith("java.util.concurrent.")
         || name.startsWith("java.util.random.")

@@ -85,6 +85,11 @@ final class BadStartsTest {
         of("group", "a name twice", b -> b.group("n1=127.0.0.1:7001,n1=127.0.0.1:7002")),
         of("group", "an address twice", b -> b.group("n1=127.0.0.1:7001,n2=127.0.0.1:7001")),
         of("peer", "not on loopback, transport not secured", b -> b.peer("n1", "0.0.0.0:7001")),
+        of("seeds", "no port", b -> b.seeds("127.0.0.1")),
+        of(
+            "seeds",
+            "beside join",
+            b -> b.peer("n1", "127.0.0.1:7001").seeds("127.0.0.1:7001").join("127.0.0.1:7002")),
         of("cluster", "blank", b -> b.cluster(" ")),
         of(
             "storeOptions",
