@@ -16,7 +16,6 @@
 
   <properties>
     <!-- Replicas start, elect and close: all of that waits. -->
-    <kvorum.testJvms>4</kvorum.testJvms>
   </properties>
 
   <dependencies>

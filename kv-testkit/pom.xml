@@ -16,7 +16,6 @@
 
   <properties>
     <kvorum.skipLocales>false</kvorum.skipLocales>
-    <kvorum.testJvms>4</kvorum.testJvms>
   </properties>
 
   <dependencies>

@@ -50,7 +50,8 @@ final class Placement implements FurtherGroups {
   private final Executor threads;
   private volatile boolean isStarted;
   private volatile boolean knowsItsGroups;
-  private volatile Set<String> heard = Set.of(); // nodes that know of no group that is missing here
+  /* Nodes that know of no group that is missing here. */
+  private final Set<String> heard = ConcurrentHashMap.newKeySet();
 
   private int searches; // of the search that is under way: there is one at a time
 
@@ -154,7 +155,11 @@ final class Placement implements FurtherGroups {
                       census.groupsOf(host.id()).stream()
                           .filter(view -> !groups.containsKey(view.group()))
                           .toList();
-                  heard = missing.isEmpty() ? census.told() : Set.of();
+                  if (missing.isEmpty()) {
+                    heard.addAll(census.told()); // an answer stays true when its node goes away
+                  } else {
+                    heard.clear();
+                  }
                   if (!knowsNodes) {
                     searchAgain();
                   } else if (missing.isEmpty()) {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.health;
 
-import io.kvorum.api.ReadOptions;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.read.AppliedWaiters;
-import io.kvorum.raft.read.ReadPoint;
+import io.kvorum.raft.read.ReadPoints;
 import io.kvorum.raft.server.Absence;
 import io.kvorum.raft.server.GroupServer;
 import java.time.Duration;
@@ -48,7 +47,7 @@ public final class CaughtUp {
 
   private final GroupServer server;
   private final AppliedWaiters applied;
-  private final ReadPoint readPoints;
+  private final ReadPoints readPoints;
   private final BooleanSupplier isAdmitted;
   private final Parts parts;
   private final Supplier<Absence> absence;
@@ -63,7 +62,7 @@ public final class CaughtUp {
   public CaughtUp(
       GroupServer server,
       AppliedWaiters applied,
-      ReadPoint readPoints,
+      ReadPoints readPoints,
       BooleanSupplier isAdmitted,
       Parts parts,
       Supplier<Absence> absence) {
@@ -141,7 +140,7 @@ public final class CaughtUp {
     } else if (goal.get() == UNKNOWN && asking.compareAndSet(false, true)) {
       CompletableFuture<Void> unused =
           readPoints
-              .find(ReadOptions.linearizable(), Deadline.after(MOST_DELAY))
+              .catchUp(Deadline.after(MOST_DELAY))
               .thenRun(this::confirm)
               .whenComplete((nothing, error) -> asking.set(false));
     }

@@ -62,6 +62,18 @@ public final class ReadPoints implements ReadPoint {
     return confirmed(deadline, options instanceof ReadOptions.Lease);
   }
 
+  /**
+   * Completes once all that is committed now is applied. It is no read: stale reads do not go by
+   * it.
+   */
+  public CompletableFuture<LogPosition> catchUp(Deadline deadline) {
+    return catchUp(deadline, false);
+  }
+
+  private CompletableFuture<LogPosition> catchUp(Deadline deadline, boolean byLease) {
+    return indexes.find(deadline, true, byLease).thenCompose(index -> applied(index, deadline));
+  }
+
   /** Completes once the log entry with this index is applied. */
   public CompletableFuture<LogPosition> applied(long index, Deadline deadline) {
     return within(
@@ -88,9 +100,7 @@ public final class ReadPoints implements ReadPoint {
 
   private CompletableFuture<Long> confirmed(Deadline deadline, boolean byLease) {
     long began = System.nanoTime();
-    return indexes
-        .find(deadline, true, byLease)
-        .thenCompose(index -> applied(index, deadline))
+    return catchUp(deadline, byLease)
         .thenApply(
             position -> {
               freshness.caughtUp(began);

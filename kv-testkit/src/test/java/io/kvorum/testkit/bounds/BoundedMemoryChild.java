@@ -53,6 +53,7 @@ final class BoundedMemoryChild {
   private static final int MIB = 1024 * 1024;
   private static final int IN_FLIGHT = 64;
   private static final long WAIT_SECONDS = 60;
+  private static final Duration CATCH_UP = Duration.ofMinutes(5);
 
   private final LocalCluster cluster;
   private final boolean keeps;
@@ -73,6 +74,8 @@ final class BoundedMemoryChild {
                 builder
                     .storeOptions(store)
                     .maxInFlight(1_024, 8L * MIB)
+                    // The collector of a full heap pauses all three, and must not cause elections.
+                    .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4))
                     .requestTimeout(Duration.ofSeconds(WAIT_SECONDS)))) {
       new BoundedMemoryChild(cluster, args.length > 2).run(loads(args[1]));
     }
@@ -94,7 +97,8 @@ final class BoundedMemoryChild {
       writeAll();
     }
     if (!away.isEmpty()) {
-      cluster.start(away);
+      long index = cluster.awaitLeader().appliedPosition().index();
+      cluster.start(away).awaitApplied(index, CATCH_UP);
       cluster.awaitConverged();
     }
     if (loads.contains(Load.SLOW_WATCHER)) {

@@ -46,6 +46,8 @@ final class LargeValuesChild {
                 builder
                     .checkpointEvery(CHECKPOINT_ENTRIES)
                     .storeOptions(StoreOptions.defaults().withMemoryBudget(MEMORY_BUDGET))
+                    // The collector of a full heap pauses all three, and must not cause elections.
+                    .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4))
                     .requestTimeout(Duration.ofSeconds(60)))) {
       cluster.awaitLeader();
       if (args.length > 2) {
