@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.MapEntryBytes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +40,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvMap<K, V> {
 
+  static {
+    MapEntryBytes.use(KvMap::bytes);
+  }
+
   private final ReplicatedKv kv;
   private final MapFormat<K, V> format;
 
@@ -74,6 +79,11 @@ public final class KvMap<K, V> {
       mirror.close();
       throw e;
     }
+  }
+
+  private static <K, V> MapEntryBytes bytes(KvMap<K, V> map, K key, V value) {
+    Guard guard = map.kv instanceof GuardedKv ? tx -> GuardedKv.checkGuards(map.kv, tx) : null;
+    return new MapEntryBytes(map.format.key(key), map.format.value(value).clone(), guard);
   }
 
   /** The prefix of all its keys in the store. */

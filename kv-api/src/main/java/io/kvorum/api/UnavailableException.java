@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Example: {@link TryLaterException}.
  */
-public final class UnavailableException extends TryLaterException {
+public sealed class UnavailableException extends TryLaterException permits LockBusyException {
 
   private static final long serialVersionUID = 1L;
 

@@ -18,6 +18,7 @@ import io.kvorum.fsm.checkpoint.DiskFailure;
 import io.kvorum.fsm.checkpoint.HeldCheckpoint;
 import io.kvorum.fsm.checkpoint.LogRange;
 import io.kvorum.fsm.checkpoint.LogTail;
+import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.Proposable;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
@@ -441,6 +442,11 @@ public final class KvStateMachine extends BaseStateMachine {
     @Override
     public void routesChanged() {
       listener.routesChanged();
+    }
+
+    @Override
+    public void leaseExpired(ExpiredLease lease) {
+      listener.leaseExpired(lease);
     }
 
     private void advance(LogPosition position) {

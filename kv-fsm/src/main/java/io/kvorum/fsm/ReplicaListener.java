@@ -3,6 +3,7 @@ package io.kvorum.fsm;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
 
 /**
@@ -43,4 +44,7 @@ public interface ReplicaListener {
 
   /** An entry has replaced the catalog of routes; the new one can be read in the store. */
   default void routesChanged() {}
+
+  /** An entry has ended a lease that was not renewed. Also called when the log is replayed. */
+  default void leaseExpired(ExpiredLease lease) {}
 }

@@ -43,6 +43,8 @@ import java.util.Deque;
  *     write</td></tr>
  * <tr><td>kvorum.transactions.retries</td><td>counter</td><td>runs that followed a
  *     conflict</td></tr>
+ * <tr><td>kvorum.leases.lost</td><td>counter</td><td>by {@code reason}, as
+ *     {@link KvNode#lostLeases}</td></tr>
  * <tr><td>kvorum.watches</td><td>gauge</td><td>open watches</td></tr>
  * <tr><td>kvorum.watches.delay</td><td>gauge</td><td>age of the oldest commit that the slowest
  *     watch has not delivered</td></tr>

@@ -7,6 +7,7 @@ import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 
 /** A replica whose numbers are read: of the first group of a node, or of another one. */
@@ -19,6 +20,8 @@ interface Measured {
   HealthAnswer ready();
 
   Optional<Duration> backupAge();
+
+  Map<String, Long> lostLeases();
 
   void add(TimeObserver observer);
 
@@ -44,6 +47,11 @@ interface Measured {
       @Override
       public Optional<Duration> backupAge() {
         return node.backupAge();
+      }
+
+      @Override
+      public Map<String, Long> lostLeases() {
+        return node.lostLeases();
       }
 
       @Override
@@ -78,6 +86,11 @@ interface Measured {
       @Override
       public Optional<Duration> backupAge() {
         return group.backupAge();
+      }
+
+      @Override
+      public Map<String, Long> lostLeases() {
+        return group.lostLeases();
       }
 
       @Override

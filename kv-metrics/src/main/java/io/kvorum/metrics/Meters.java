@@ -86,11 +86,16 @@ final class Meters {
 
   /** The registry does not keep what is counted: somebody else must. */
   <T> void counter(String name, String description, T counted, ToDoubleFunction<T> count) {
+    counter(name, description, Tags.empty(), counted, count);
+  }
+
+  <T> void counter(
+      String name, String description, Tags more, T counted, ToDoubleFunction<T> count) {
     FunctionCounter unused =
         kept(
             FunctionCounter.builder(name, counted, count)
                 .description(description)
-                .tags(vacant(name, Tags.empty()))
+                .tags(vacant(name, more))
                 .register(registry));
   }
 

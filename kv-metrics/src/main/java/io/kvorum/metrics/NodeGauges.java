@@ -88,6 +88,14 @@ final class NodeGauges {
         "Runs of transactions that followed a conflict",
         readings,
         r -> r.newest().transactions().retries());
+    for (String reason : readings.lostLeases().keySet()) {
+      meters.counter(
+          "kvorum.leases.lost",
+          "Leases that have expired or lost locks",
+          Tags.of("reason", reason),
+          readings,
+          r -> r.lostLeases().getOrDefault(reason, 0L));
+    }
     number(meters, "kvorum.watches", "Open watches", s -> s.watches().open());
     meters.seconds(
         "kvorum.watches.delay",

@@ -5,6 +5,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.micrometer.core.instrument.Tags;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -22,12 +23,14 @@ final class Readings {
 
   // Guarded by this.
   private NodeStatistics newest;
+  private Map<String, Long> lostLeases;
   private long readAt;
   private boolean closed;
 
   Readings(Measured replica) {
     this.replica = replica;
     this.newest = replica.statistics();
+    this.lostLeases = replica.lostLeases();
     this.readAt = System.nanoTime();
   }
 
@@ -40,12 +43,19 @@ final class Readings {
     if (!closed && System.nanoTime() - readAt > FRESH_NANOS) {
       try {
         newest = replica.statistics();
+        lostLeases = replica.lostLeases();
         readAt = System.nanoTime();
       } catch (KvException e) {
         closed = true;
       }
     }
     return newest;
+  }
+
+  /** By reason, as new as {@link #newest}. */
+  synchronized Map<String, Long> lostLeases() {
+    NodeStatistics unused = newest();
+    return lostLeases;
   }
 
   /** One number; NaN once the replica is closed. */

@@ -158,6 +158,11 @@ public final class KvGroup {
     return replica().backups().age();
   }
 
+  /** As {@link KvNode#lostLeases}, for this group. */
+  public SortedMap<String, Long> lostLeases() {
+    return replica().state().observation().lostLeases().counts();
+  }
+
   /** As {@link KvNode#live}, for this group. */
   public HealthAnswer live() {
     return replica().health().live();

@@ -366,6 +366,21 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
+   * How often leases have lost locks since this replica's start, by reason. Its log has a line for
+   * each. Leases of {@link KvGroups#sharded} count here, too.
+   *
+   * <ul>
+   *   <li>{@code not_renewed}: a lease of this node got no renewal confirmed in time.
+   *   <li>{@code expired}: the group has ended a lease for want of renewals. The leader counts
+   *       that, and so does the owner if it still took its locks for held.
+   *   <li>{@code revoked}: an operator has forced the release of a lock of this node.
+   * </ul>
+   */
+  public SortedMap<String, Long> lostLeases() {
+    return group.state().observation().lostLeases().counts();
+  }
+
+  /**
    * Whether this replica's disk has less free space than the reserve. While that is so, writes that
    * enter here, or that this replica would append as the leader, are refused with
    * DiskFullException, except deletes of replicated keys. Entries that the leader sends are still

@@ -1,236 +1,279 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
-import io.kvorum.api.ConflictException;
-import io.kvorum.api.OutcomeUnknownException;
-import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.Transaction;
-import io.kvorum.api.TryLaterException;
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.LockBusyException;
 import io.kvorum.api.UnavailableException;
-import java.util.concurrent.CancellationException;
+import io.kvorum.api.internal.LeaseLog.Loss;
+import io.kvorum.api.internal.LeaseStep;
+import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.StepResult;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Somebody who wants a lock, from the first look at it until it is theirs, or they want it no more.
- * Then nothing of them is left in the store.
- */
-final class Claim implements Renewals.Entry {
+/** A wish for a lock, from its first step until the lock is given back, or the wish given up. */
+final class Claim extends Entry {
 
-  private final ReplicatedKv kv;
-  private final LockTable table;
-  private final LockTable.Wish wish;
-  private final Renewals held;
-  private final Renewals waiting;
-  private final Handovers handovers;
-  private final boolean waits;
+  /**
+   * What the caller asks for.
+   *
+   * @param permits how many seats the lock has
+   * @param longestWait zero: one look
+   */
+  record Wish(String lock, int permits, String holder, Duration longestWait) {}
+
+  private final Wish wish;
+  private final Executor answers;
+  private final long begun = System.nanoTime();
   private final CompletableFuture<HeldLock> result = new CompletableFuture<>();
 
-  /** Why it has ended without the lock, before {@link #result} says so. */
-  private final AtomicReference<@Nullable Throwable> end = new AtomicReference<>();
+  private @Nullable Future<?> alarm;
+  private @Nullable HeldLock lock;
 
-  /** Calls of {@link #look} that no look has answered yet. */
-  private final AtomicInteger wanted = new AtomicInteger();
+  /** Of its ticket; 0 while it has had none. */
+  private long since;
 
-  /* Written by one look at a time, which all follow each other. */
-  private volatile LockTable.@Nullable Ticket ticket;
+  /** Set while it is known to stand in the queue: a later hand-over is then the whole truth. */
+  private @Nullable Validity queued;
 
-  /**
-   * What a look has found.
-   *
-   * @param seat null: none yet
-   * @param ticket null: none is needed
-   * @param begun before the commit
-   * @param commitTs 0 if nothing was written
-   */
-  private record Found(
-      LockTable.@Nullable SeatKey seat,
-      LockTable.@Nullable Ticket ticket,
-      long begun,
-      AtomicLong commitTs) {}
+  private long queuedTs;
+
+  /** The last hand-over that the watch has told, perhaps before the step that queued it ended. */
+  private @Nullable StepResult handover;
+
+  /** The last failure of a step, if none has succeeded since. */
+  private @Nullable RuntimeException trouble;
 
   /**
-   * @param held renews it once it is held
-   * @param waiting renews it while it waits
-   * @param waits false: null is the result when all seats are taken at the first look
+   * @param answers completes the result
    */
-  Claim(
-      ReplicatedKv kv,
-      LockTable table,
-      LockTable.Wish wish,
-      Renewals held,
-      Renewals waiting,
-      Handovers handovers,
-      boolean waits) {
-    this.kv = kv;
-    this.table = table;
+  Claim(Keeper keeper, Wish wish, Executor answers) {
+    super(keeper);
     this.wish = wish;
-    this.held = held;
-    this.waiting = waiting;
-    this.handovers = handovers;
-    this.waits = waits;
-    var unused =
-        result.whenComplete(
-            (lock, why) -> {
-              if (why != null && wanted.getAndIncrement() == 0) { // else a look sees it
-                leaveAfter(null);
-              }
-            });
+    this.answers = answers;
   }
 
-  /**
-   * The lock, once it is held; or why not, once nothing is left of the claim. Who cancels it gives
-   * the claim up.
-   */
+  /** The lock, or why not. Cancel it to give the claim up. Any thread. */
   CompletableFuture<HeldLock> result() {
     return result;
   }
 
-  LockTable.Wish wish() {
+  Wish wish() {
     return wish;
   }
 
-  /** Looks whether there is a seat now. Does not block; more calls at a time are as good as one. */
-  void look() {
-    if (wanted.getAndIncrement() == 0) {
-      lookOnce();
+  void start() {
+    if (waits()) {
+      keeper.handovers.add(id, granted -> keeper.run(() -> handedOver(granted)));
+      alarm = keeper.later(wish.longestWait().toNanos(), this::waitIsOver);
     }
+    var unused =
+        result.whenComplete(
+            (held, why) -> {
+              if (why != null) {
+                keeper.run(this::giveBack);
+              }
+            });
+    keeper.send(this);
   }
 
-  private void lookOnce() {
-    int answered = wanted.get();
-    CompletableFuture<Void> unused =
-        kv.transactAsync(this::find)
-            .handle(
-                (found, error) -> {
-                  if (error != null) {
-                    failed(error instanceof CompletionException ? error.getCause() : error);
-                  } else {
-                    found(found);
-                  }
-                  if (result.isDone() || end.get() != null) {
-                    leaveAfter(error);
-                  } else if (!wanted.compareAndSet(answered, 0)) {
-                    lookOnce();
-                  }
-                  return null;
-                });
+  private boolean waits() {
+    return !wish.longestWait().isZero();
   }
 
-  private Found find(Transaction tx) {
-    long begun = System.nanoTime();
-    AtomicLong commitTs = new AtomicLong();
-    tx.onCommit(commit -> commitTs.set(commit.timestamp()));
-    LockTable.SeatKey seat = table.take(tx, wish);
-    LockTable.Ticket place = seat == null && waits ? table.queue(tx, wish, ticket) : null;
-    return new Found(seat, place, begun, commitTs);
+  @Override
+  KeyRange keys() {
+    return LockKeys.ALL;
   }
 
-  private void found(Found found) {
-    LockTable.SeatKey seat = found.seat();
-    if (seat != null) {
-      HeldLock lock =
-          new HeldLock(
-              kv, table, wish, seat, held, found.commitTs().get(), held.until(found.begun()));
-      if (!held.add(lock.life(), found.begun())) {
-        leaseClosed();
-      } else if (!result.complete(lock)) {
-        boolean unused = held.remove(lock.life());
+  @Override
+  LeaseStep stay() {
+    return lock == null
+        ? new LeaseStep.Acquire(id, wish.lock(), wish.permits(), wish.holder(), waits(), since)
+        : new LeaseStep.Keep(id, wish.lock(), wish.permits(), lock.seat());
+  }
+
+  @Override
+  LeaseStep leave() {
+    return new LeaseStep.Release(id, wish.lock(), wish.permits(), since);
+  }
+
+  // ---- answers -------------------------------------------------------------------------------
+
+  @Override
+  void answered(StepResult answer, Validity validity) {
+    trouble = null;
+    switch (answer.kind()) {
+      case HELD -> held(answer, validity);
+      case WAITING -> waiting(answer.timestamp(), validity);
+      case BUSY -> {
+        keeper.remove(this);
+        fail(busy());
       }
-    } else if (!waits) {
-      boolean unused = result.complete(null);
-    } else if (ticket == null) {
-      ticket = found.ticket();
-      boolean unused = waiting.add(this, found.begun());
-      handovers.add(this);
-      look(); // for what happened before
+      default -> lose(Loss.REVOKED);
+    }
+  }
+
+  /** The ticket must be known to take it out again, also if the claim is leaving by now. */
+  void hasTicket(long ticketTs) {
+    since = ticketTs;
+  }
+
+  private void held(StepResult answer, Validity validity) {
+    if (lock != null) {
+      lock.validFor(validity);
+    } else if (!validity.lasts()) {
+      trouble = new UnavailableException("the answer came too late to rely on the lock", null);
+      queued = null;
+      keeper.send(this);
+      failed(trouble);
     } else {
-      ticket = found.ticket();
+      HeldLock held = new HeldLock(this, answer.seat(), answer.timestamp(), validity);
+      lock = held;
+      stopWaiting();
+      answers.execute(
+          () -> {
+            if (!result.complete(held)) {
+              keeper.run(this::giveBack);
+            }
+          });
     }
   }
 
-  /* In the queue an error is waited out; before that it is the caller's. */
-  private void failed(@Nullable Throwable error) {
-    boolean passes =
-        error instanceof TryLaterException
-            || error instanceof ConflictException
-            || error instanceof OutcomeUnknownException;
-    if (error != null && (ticket == null || !passes)) {
-      boolean unused = end.compareAndSet(null, error);
-    }
-  }
-
-  /** Ends it without the lock, unless that comes at the same moment. */
-  void giveUp(Throwable why) {
-    if (end.compareAndSet(null, why) && wanted.getAndIncrement() == 0) {
-      leaveAfter(null);
-    }
-  }
-
-  /** Ends it, because nobody would renew the lock. */
-  void leaseClosed() {
-    giveUp(new UnavailableException("the lease was closed", null));
-  }
-
-  /* A lock that was handed over stays. */
-  private void leaveAfter(@Nullable Throwable error) {
-    boolean unused = waiting.remove(this);
-    if (result.isDone() && !result.isCompletedExceptionally()) {
+  private void waiting(long ticketTs, Validity validity) {
+    since = ticketTs;
+    if (lock != null) {
+      lose(Loss.REVOKED);
       return;
     }
-    Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-    CompletableFuture<Boolean> unusedEnd =
-        settled(cause)
-            .thenCompose(nothing -> leave())
-            .handle((left, e) -> result.completeExceptionally(why()));
+    queued = validity;
+    queuedTs = validity.commitTs();
+    if (handover != null && handover.timestamp() >= queuedTs) {
+      handedOver(handover);
+    } else if (isWaitOver()) {
+      giveUp(busy());
+    } else {
+      keeper.handovers.follow(keeper.kv, queuedTs);
+    }
   }
 
-  /* After this, what the last look has written is in the store, or never will be. */
-  private CompletableFuture<Void> settled(@Nullable Throwable cause) {
-    return cause instanceof OutcomeUnknownException unknown && unknown.requestId().isPresent()
-        ? kv.outcomeOfAsync(unknown.requestId().get()).handle((outcome, e) -> null)
-        : CompletableFuture.completedFuture(null);
-  }
-
-  private Throwable why() {
-    Throwable why = end.get();
-    return why == null ? new CancellationException() : why;
-  }
-
-  /* If this fails, too, the time to live ends it. */
-  private CompletableFuture<Boolean> leave() {
-    return kv.withTimeout(wish.timeToLive().dividedBy(4))
-        .transactAsync(
-            tx -> {
-              leave(tx);
-              return true;
-            });
+  private void handedOver(StepResult granted) {
+    handover = granted;
+    if (queued == null || lock != null || isLeaving || granted.timestamp() < queuedTs) {
+      return;
+    } else if (isAttached) {
+      held(granted, queued);
+    } else {
+      queued = null;
+      keeper.send(this); // a transaction has written the seat, with a time to live of its own
+    }
   }
 
   @Override
-  public void leave(Transaction tx) {
-    table.leave(tx, wish, ticket);
+  void failed(RuntimeException why) {
+    trouble = why;
+    if (lock != null) {
+      return; // its validity decides
+    }
+    boolean isFirstLook = since == 0;
+    if (!keeper.mayPass(why) || (isFirstLook && why instanceof DiskFullException)) {
+      giveUp(why);
+    } else if (isWaitOver() && (!isFirstLook || keeper.isTimedOut(begun))) {
+      giveUp(Keeper.nothingDone(why));
+    }
   }
 
   @Override
-  public boolean renew(Transaction tx) {
-    LockTable.Ticket place = ticket;
-    boolean unused = place != null && table.renew(tx, wish, place);
-    return true; // a place that is gone became a seat, or is taken anew at the next look
+  void detached(boolean hasExpired) {
+    queued = null;
+    if (lock != null && hasExpired) {
+      lose(Loss.EXPIRED);
+    } else if (lock != null) {
+      lock.freeze();
+    }
+  }
+
+  // ---- time ----------------------------------------------------------------------------------
+
+  @Override
+  void tick(long now) {
+    if (lock != null && !lock.isHeld()) {
+      lose(Loss.NOT_RENEWED);
+    } else if (lock == null && keeper.hasStopped()) {
+      giveUp(new UnavailableException("the replica has stopped", trouble));
+    } else if (lock == null && queued != null) {
+      keeper.handovers.follow(keeper.kv, queued.commitTs());
+    }
+  }
+
+  private boolean isWaitOver() {
+    return System.nanoTime() - begun >= wish.longestWait().toNanos();
+  }
+
+  /* Without an answer the first look goes on: it counts however short the wait is. */
+  private void waitIsOver() {
+    if (lock != null) {
+      return;
+    } else if (trouble != null) {
+      failed(trouble);
+    } else if (queued != null && !queued.lasts()) {
+      giveUp(new UnavailableException("the store was not reached", keeper.trouble()));
+    } else if (since != 0) {
+      giveUp(busy());
+    }
+  }
+
+  private LockBusyException busy() {
+    return new LockBusyException(wish.lock(), wish.longestWait());
+  }
+
+  // ---- ends ----------------------------------------------------------------------------------
+
+  /* The caller is told once nothing is left of the claim. */
+  private void giveUp(RuntimeException why) {
+    if (!isLeaving) {
+      var unused = left.thenRun(() -> fail(why));
+      giveBack();
+    }
+  }
+
+  private void fail(RuntimeException why) {
+    stopWaiting();
+    answers.execute(() -> result.completeExceptionally(why));
+  }
+
+  private void lose(Loss loss) {
+    if (lock != null && lock.lose()) {
+      keeper.noteLoss(loss, wish.lock());
+    }
+    giveBack();
+  }
+
+  /** Takes the seat or ticket out of the store. */
+  void giveBack() {
+    stopWaiting();
+    keeper.leave(this);
+  }
+
+  private void stopWaiting() {
+    queued = null;
+    keeper.handovers.remove(id);
+    if (alarm != null) {
+      alarm.cancel(false);
+    }
   }
 
   @Override
-  public void renewed(long until) {}
-
-  @Override
-  public long until() {
-    return System.nanoTime() + Long.MAX_VALUE / 2;
+  void close() {
+    if (lock == null) {
+      giveUp(new UnavailableException("the lease was closed", null));
+    } else {
+      boolean unused = lock.lose(); // before the commit that gives it to others
+      giveBack();
+    }
   }
-
-  @Override
-  public void lost() {}
 }

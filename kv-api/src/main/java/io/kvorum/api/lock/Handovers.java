@@ -1,57 +1,76 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api.lock;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.kvorum.api.Change;
 import io.kvorum.api.CommitEvent;
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.LockKeys.Seat;
+import io.kvorum.api.internal.LockKeys.SeatKey;
+import io.kvorum.api.internal.StepResult;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The claims of a lease that wait. One watch tells all of them when a seat was given to them. It is
- * open only while somebody waits, and may end at any time: each renewal makes them look, too, which
- * also finds the seats of those who have died.
+ * Wakes the one claim that a commit gives a seat to. All leases of a node's store share it, and its
+ * one watch, which is open only while claims wait. The watch may end at any time: the next renewal
+ * tells of a hand-over, too. Thread-safe.
  */
 final class Handovers {
 
-  private static final KeyRange SEATS = KeyRange.prefix(LockTable.SEATS.getBytes(UTF_8));
+  /** Guarded by itself. */
+  private static final Map<LeaseLog, Handovers> SHARED = new WeakHashMap<>();
 
-  private final ReplicatedKv kv;
-  private final Map<UUID, Claim> claims = new ConcurrentHashMap<>();
+  private final Map<UUID, Consumer<StepResult>> claims = new ConcurrentHashMap<>();
 
   // guarded by this
   private @Nullable Watch watch;
-  private boolean closed;
 
-  Handovers(ReplicatedKv kv) {
-    this.kv = kv;
-  }
-
-  /** From now on the claim is told, until it has ended. It ends at once if this is closed. */
-  void add(Claim claim) {
-    claims.put(claim.wish().id(), claim);
-    var unused = claim.result().whenComplete((lock, why) -> remove(claim));
-    if (isClosed()) { // after the claim is there, which close() may have missed
-      claim.leaseClosed();
-    } else {
-      open();
+  static Handovers of(@Nullable LeaseLog log) {
+    synchronized (SHARED) {
+      return log == null ? new Handovers() : SHARED.computeIfAbsent(log, any -> new Handovers());
     }
   }
 
-  private synchronized boolean isClosed() {
-    return closed;
+  /** Call it before the claim's first step. The listener must not block. */
+  void add(UUID claim, Consumer<StepResult> granted) {
+    claims.put(claim, granted);
   }
 
-  private void remove(Claim claim) {
-    claims.remove(claim.wish().id());
+  void remove(UUID claim) {
+    claims.remove(claim);
+  }
+
+  /** Makes sure that the hand-overs after this timestamp are told. */
+  void follow(ReplicatedKv kv, long afterTs) {
+    Watch opened;
+    Watch earlier;
+    synchronized (this) {
+      earlier = watch;
+      if (earlier != null && earlier.afterTs <= afterTs) {
+        return;
+      }
+      opened = new Watch(afterTs);
+      watch = opened;
+    }
+    if (earlier != null) {
+      earlier.cancel();
+    }
+    try {
+      kv.watch(LockKeys.SEATS, afterTs).subscribe(opened);
+    } catch (RuntimeException e) {
+      opened.onError(e);
+    }
+  }
+
+  /** Ends the watch if no claim waits. */
+  void rest() {
     Watch idle = null;
     synchronized (this) {
       if (claims.isEmpty()) {
@@ -64,44 +83,6 @@ final class Handovers {
     }
   }
 
-  /** Lets all look, and sees to it that they are told. */
-  void look() {
-    if (!claims.isEmpty()) {
-      open();
-      claims.values().forEach(Claim::look);
-    }
-  }
-
-  void close() {
-    synchronized (this) {
-      closed = true;
-    }
-    claims.values().forEach(Claim::leaseClosed);
-  }
-
-  private void open() {
-    Watch opened;
-    synchronized (this) {
-      if (watch != null || closed) {
-        return;
-      }
-      opened = new Watch();
-      watch = opened;
-    }
-    CompletableFuture<Void> unused =
-        kv.transactAsync(Transaction::readTimestamp)
-            .thenAccept(
-                timestamp -> {
-                  kv.watch(SEATS, timestamp).subscribe(opened);
-                  claims.values().forEach(Claim::look); // for what happened before
-                })
-            .exceptionally(
-                error -> {
-                  ended(opened);
-                  return null;
-                });
-  }
-
   private synchronized void ended(Watch ended) {
     if (watch == ended) {
       watch = null;
@@ -110,9 +91,15 @@ final class Handovers {
 
   private final class Watch implements Flow.Subscriber<CommitEvent> {
 
+    private final long afterTs;
+
     // guarded by this
     private Flow.@Nullable Subscription subscription;
     private boolean cancelled;
+
+    Watch(long afterTs) {
+      this.afterTs = afterTs;
+    }
 
     @Override
     public synchronized void onSubscribe(Flow.Subscription given) {
@@ -135,9 +122,11 @@ final class Handovers {
     public void onNext(CommitEvent event) {
       for (Change change : event.changes()) {
         if (change instanceof Change.Put put) {
-          Claim claim = claims.get(LockTable.SEAT.decode(put.value()).owner());
-          if (claim != null) {
-            claim.look();
+          Seat seat = Seat.decode(put.value());
+          Consumer<StepResult> claim = seat == null ? null : claims.get(seat.owner());
+          SeatKey key = claim == null ? null : SeatKey.decode(put.key());
+          if (seat != null && claim != null && key != null) {
+            claim.accept(StepResult.held(seat.owner(), key.number(), event.commitTs()));
           }
         }
       }
@@ -145,7 +134,7 @@ final class Handovers {
 
     @Override
     public void onError(Throwable why) {
-      ended(this); // the next renewal opens another one
+      ended(this); // a waiting claim opens another one at its next tick
     }
 
     @Override

@@ -6,6 +6,8 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.internal.LockKeys.Seat;
+import io.kvorum.api.internal.LockKeys.SeatKey;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -30,44 +32,33 @@ import java.util.List;
  */
 public final class HeldLock implements Guard, AutoCloseable {
 
-  private final ReplicatedKv kv;
-  private final LockTable table;
-  private final LockTable.Wish wish;
-  private final LockTable.SeatKey seat;
-  private final Renewals renewals;
+  private enum State {
+    HELD,
+    /** Its validity was seen to be over, and the lease has not told the listeners yet. */
+    OVERDUE,
+    LOST,
+    RELEASED
+  }
+
+  private final Claim claim;
+  private final SeatKey seat;
   private final long token;
-  private final Life life = new Life();
-  private volatile long until;
 
   // guarded by this
   private final List<Runnable> listeners = new ArrayList<>();
-  private boolean isLost;
-  private boolean isReleased; // by close, before it was lost
+  private Validity validity;
+  private State state = State.HELD;
 
-  HeldLock(
-      ReplicatedKv kv,
-      LockTable table,
-      LockTable.Wish wish,
-      LockTable.SeatKey seat,
-      Renewals renewals,
-      long token,
-      long until) {
-    this.kv = kv;
-    this.table = table;
-    this.wish = wish;
-    this.seat = seat;
-    this.renewals = renewals;
+  HeldLock(Claim claim, int seat, long token, Validity validity) {
+    this.claim = claim;
+    this.seat = new SeatKey(claim.wish().lock(), seat);
     this.token = token;
-    this.until = until;
-  }
-
-  Renewals.Entry life() {
-    return life;
+    this.validity = validity;
   }
 
   /** The name of the lock. */
   public String name() {
-    return wish.lock();
+    return seat.lock();
   }
 
   /**
@@ -80,107 +71,93 @@ public final class HeldLock implements Guard, AutoCloseable {
 
   /**
    * Whether the lock is certainly held now. It turns false before the group gives the lock to
-   * somebody else, and never turns true again.
+   * another holder, and never turns true again. After a release that an operator has forced it
+   * turns false within a third of the time to live; guarded writes are refused at once.
    */
   public synchronized boolean isHeld() {
-    return !isLost && until - System.nanoTime() > 0;
+    if (state == State.HELD && !validity.lasts()) {
+      state = State.OVERDUE;
+    }
+    return state == State.HELD;
   }
 
   /**
-   * Runs the listener, in a thread of its own, when the lock is lost without a {@link #close}, also
-   * when its lease is closed. If the lock is lost already, it runs at once. You may add several
-   * listeners.
+   * Runs the listener, in a thread of the library, when the lock is lost without a {@link #close},
+   * also when its lease is closed. If the lock is lost already, it runs at once. You may add
+   * several listeners; one that waits holds up no other.
    */
   public void onLost(Runnable listener) {
     if (listener == null) {
       throw new InvalidArgumentException("listener is null; it must not be");
     }
     synchronized (this) {
-      if (isReleased) {
+      if (state == State.RELEASED) {
         return;
-      } else if (!isLost) {
+      } else if (state != State.LOST) {
         listeners.add(listener);
         return;
       }
     }
-    tell(listener);
+    Lease.CALLBACKS.execute(listener);
   }
 
   /**
    * Throws {@link LockLostException} if the lock is no longer held at the commit of this
-   * transaction.
+   * transaction. A renewal of the lease is no conflict for the transaction.
    */
   @Override
   public void check(Transaction transaction) {
-    boolean mayHold = isHeld() || renewals.isClosingIn(transaction);
-    if (!mayHold || !table.holds(transaction, wish, seat)) {
-      throw new LockLostException(name(), LockTable.key(seat));
+    Seat found = isHeld() ? LockTable.seat(transaction, seat) : null;
+    if (found == null || !found.owner().equals(claim.id)) {
+      throw new LockLostException(name(), seat.encode());
     }
   }
 
   /**
-   * Releases the lock, and the one who has waited longest gets it. If the store cannot be reached,
-   * the lock is free when its time to live has passed. Closing it again does nothing.
+   * Releases the lock, also in an interrupted thread, and the claim that has waited longest gets
+   * it. If the store cannot be reached within its timeout, the call returns, and the lease tries
+   * again until it is closed. Closing it again does nothing.
    */
   @Override
   public void close() {
-    boolean wasHeld = renewals.remove(life);
     synchronized (this) {
-      isReleased |= wasHeld;
-      isLost = true;
+      if (state == State.LOST || state == State.RELEASED) {
+        return;
+      }
+      state = State.RELEASED;
       listeners.clear();
     }
-    if (wasHeld) {
-      boolean unused = Renewals.release(kv, life::leave);
+    claim.keeper.runAndAwait(claim::giveBack, claim.left);
+  }
+
+  int seat() {
+    return seat.number();
+  }
+
+  /** From now on these renewals keep it. One that comes too late revives nothing. */
+  synchronized void validFor(Validity renewals) {
+    if (isHeld()) {
+      validity = renewals;
     }
   }
 
-  private void lose() {
+  /** No further renewal keeps it, until {@link #validFor}. */
+  synchronized void freeze() {
+    validity = validity.frozen();
+  }
+
+  /** Tells the listeners; false if it was lost or released before. */
+  boolean lose() {
     List<Runnable> told;
     synchronized (this) {
-      isLost = true;
+      if (state == State.LOST || state == State.RELEASED) {
+        return false;
+      }
+      state = State.LOST;
       told = List.copyOf(listeners);
       listeners.clear();
     }
-    told.forEach(this::tell);
-  }
-
-  private void tell(Runnable listener) {
-    Thread thread = new Thread(listener, "kvorum-lock-lost-" + name());
-    thread.setDaemon(true);
-    thread.start();
-  }
-
-  /** Its entry in the store. */
-  private final class Life implements Renewals.Entry {
-
-    @Override
-    public boolean renew(Transaction tx) {
-      return table.renew(tx, wish, seat);
-    }
-
-    @Override
-    public void leave(Transaction tx) {
-      table.leave(tx, wish, null);
-    }
-
-    @Override
-    public void renewed(long later) {
-      synchronized (HeldLock.this) {
-        if (isHeld()) { // a renewal that ends too late revives nothing
-          until = later;
-        }
-      }
-    }
-
-    @Override
-    public long until() {
-      return until;
-    }
-
-    @Override
-    public void lost() {
-      lose();
-    }
+    told.forEach(Lease.CALLBACKS::execute);
+    return true;
   }
 }

@@ -3,27 +3,36 @@ package io.kvorum.api.lock;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvMap;
-import io.kvorum.api.OverloadedException;
+import io.kvorum.api.LockBusyException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.LockKeys.Seat;
+import io.kvorum.api.internal.LockKeys.SeatKey;
+import io.kvorum.api.internal.LockKeys.Ticket;
+import io.kvorum.api.internal.MapEntryBytes;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The sign of life of a process in the store. Locks, permits of semaphores, leaderships and entries
  * that announce the process belong to its lease, and end when the process dies.
  *
- * <p>The library renews them, all in one commit, as long as the lease is open. {@link #close}
- * releases them. If the process dies, stops or is cut off for longer than the time to live, they
- * expire. The log counts that time from the last renewal, so no clock of a single host decides. A
- * lock that was taken after the last renewal expires a little later than the rest.
+ * <p>A lease is one record of the state machine, which the library renews as long as the lease is
+ * open. Renewals and releases pass the limit of writes in flight and the disk reserve. {@link
+ * #close} frees all that the lease holds. So does the log if the process dies, stops or is cut off
+ * for longer than the time to live. The log counts that time, so no clock of a single host decides.
+ * After an election every lease gets ten more seconds, or its time to live if that is shorter.
  *
  * <p>A lock costs one small key, which is gone when nobody holds it. So a lock for each order or
  * customer is a normal use. The keys begin with {@code kvorum.lock/}; leave them alone.
@@ -51,38 +60,22 @@ public final class Lease implements AutoCloseable {
   public static final int MOST_ENTRIES = 10_000;
 
   /** The most permits of a semaphore. */
-  public static final int MOST_PERMITS = 100;
+  public static final int MOST_PERMITS = LockKeys.MOST_PERMITS;
 
   private static final Duration LONGEST_WAIT = Duration.ofDays(366);
 
-  private final ReplicatedKv kv;
-  private final Duration timeToLive;
-  private final LockTable table;
-  private final ScheduledThreadPoolExecutor timer;
-  private final Handovers handovers;
-  private final Renewals held;
+  /** Runs the listeners and dependent actions of users, which may wait. */
+  static final Executor CALLBACKS = Executors.newCachedThreadPool(daemons("kvorum-lease-callback"));
 
-  /* Apart, because those who wait change all the time, which would hold up the renewal of locks. */
-  private final Renewals waiting;
+  private final ReplicatedKv kv;
+  private final Keeper keeper;
+
+  /** Of the keeper's thread. */
+  private final Map<ByteBuffer, AnnouncedKey> announced = new HashMap<>();
 
   private Lease(ReplicatedKv kv, Duration timeToLive) {
     this.kv = kv;
-    this.timeToLive = timeToLive;
-    this.table = new LockTable(kv);
-    this.timer =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread thread = new Thread(task, "kvorum-lease");
-              thread.setDaemon(true);
-              return thread;
-            },
-            new ThreadPoolExecutor.DiscardPolicy());
-    timer.setRemoveOnCancelPolicy(true);
-    this.handovers = new Handovers(kv);
-    ReplicatedKv brief = kv.withTimeout(timeToLive.dividedBy(4));
-    this.held = new Renewals(brief, timeToLive, timer, () -> {});
-    this.waiting = new Renewals(brief, timeToLive, timer, handovers::look);
+    this.keeper = new Keeper(kv, timeToLive);
   }
 
   /**
@@ -103,25 +96,27 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Takes a lock, and waits for it while others hold it. The one who has waited longest is next;
-   * only after the death of a holder may a newcomer be faster. If the wait ends early, even by an
-   * error or an interrupt, nothing is left behind.
+   * Takes a lock, and waits for it while others hold it. The claim that has waited longest is next.
+   * The wait goes on while the store cannot be reached. If it ends early, even by an error or an
+   * interrupt, nothing is left behind.
    *
-   * @param wait the longest wait for other holders; the store's own timeout comes on top
-   * @throws UnavailableException if it is not free in time
+   * @param wait the longest wait for other holders; the store's own timeout comes on top. With zero
+   *     the call looks once
+   * @throws LockBusyException if others hold the lock for the whole wait
+   * @throws UnavailableException if the store was not reached in time
    */
   public HeldLock lock(String name, Duration wait) {
-    return await(lockAsync(name, wait));
+    return take(name, 1, "", wait);
   }
 
-  /** Takes a lock if nobody holds it now; null if somebody does. */
+  /** Takes a lock if it is free now; null if it is not. */
   public @Nullable HeldLock tryLock(String name) {
-    return await(claim(name, 1, "", null));
+    return tryPermit(name, 1);
   }
 
   /** See {@link #lock}. Cancel the future to give up. */
   public CompletableFuture<HeldLock> lockAsync(String name, Duration wait) {
-    return claim(name, 1, "", checked(wait));
+    return claim(name, 1, "", wait, CALLBACKS);
   }
 
   /**
@@ -129,13 +124,19 @@ public final class Lease implements AutoCloseable {
    *
    * @param permits the number that the semaphore has, up to {@link #MOST_PERMITS}; the same in
    *     every call
+   * @throws InvalidArgumentException if the name is in use with another number
    */
   public HeldLock permit(String semaphore, int permits, Duration wait) {
-    if (permits < 1 || permits > MOST_PERMITS) {
-      throw new InvalidArgumentException(
-          "permits is " + permits + ", allowed are 1 to " + MOST_PERMITS);
+    return take(semaphore, permits, "", wait);
+  }
+
+  /** Takes a permit if one is free now; null if none is. See {@link #permit}. */
+  public @Nullable HeldLock tryPermit(String semaphore, int permits) {
+    try {
+      return take(semaphore, permits, "", Duration.ZERO);
+    } catch (LockBusyException e) {
+      return null;
     }
-    return await(claim(semaphore, permits, "", checked(wait)));
   }
 
   /**
@@ -145,77 +146,75 @@ public final class Lease implements AutoCloseable {
    */
   public HeldLock lead(String election, String candidate, Duration wait) {
     given(candidate, "candidate");
-    return await(claim(election, 1, candidate, checked(wait)));
+    return take(election, 1, candidate, wait);
   }
 
   /** The candidate that leads; empty if there is none. */
   public Optional<String> leader(String election) {
     given(election, "election");
-    return Optional.ofNullable(table.holder(election));
+    Seat seat = Seat.decode(kv.get(new SeatKey(election, 0).encode()));
+    return seat == null || seat.isFree() ? Optional.empty() : Optional.of(seat.holder());
+  }
+
+  /** As {@link #register}, for an entry that stays as it is until the lease is closed. */
+  public <K, V> void announce(KvMap<K, V> map, K key, V value) {
+    Announcement<V> unused = register(map, key, value);
   }
 
   /**
-   * Puts an entry into a map and keeps it there as long as this lease is open: a registry of those
-   * who are alive. After a pause in which it has expired, it is put again. If another process puts
-   * an entry with this key, that one stays. A later announcement of the same key replaces this one.
+   * Puts an entry into a map and keeps it there as long as this lease is open: a registry of live
+   * processes. The result changes or removes it. If the entry has expired during a pause, or was
+   * removed through the map, it is put again. A value that is put through the map or by another
+   * process stays, and outlives this lease. A later announcement of the same key replaces this one.
    * An entry of a guarded map is renewed only while the guard stands.
    *
    * @throws InvalidArgumentException if the map is of another store than the lease
    */
-  public <K, V> void announce(KvMap<K, V> map, K key, V value) {
+  public <K, V> Announcement<V> register(KvMap<K, V> map, K key, V value) {
     given(map, "map");
-    checkRoom();
-    long begun = System.nanoTime();
-    boolean unused =
-        kv.transact(
-            tx -> {
-              map.in(tx).put(key, value, timeToLive);
-              return true;
-            });
-    Announcement<K, V> announcement = new Announcement<>(map, key, value, timeToLive);
-    held.removeIf(announcement::replaces);
-    if (!held.add(announcement, begun)) {
-      boolean unusedGone = map.remove(key, value);
-      throw closed();
+    given(key, "key");
+    Object unusedOfThisStore = kv.transact(map::in);
+    return new Announcement<>(next -> announce(MapEntryBytes.of(map, key, next)), value);
+  }
+
+  private AnnouncedKey announce(MapEntryBytes bytes) {
+    keeper.checkCall("announce", bytes.key(), bytes.value());
+    AnnouncedKey entry = new AnnouncedKey(keeper, bytes, announced);
+    keeper.add(entry, entry::start);
+    try {
+      entry.written.join();
+      return entry;
+    } catch (CompletionException e) {
+      throw Keeper.cause(e);
     }
   }
 
   /**
-   * Releases everything that the lease holds, in one commit for each 64 locks. Its locks count as
-   * lost before. Calls that wait end with an {@link UnavailableException}. If the store cannot be
-   * reached, all of it expires after the time to live. Closing it again does nothing.
+   * Frees everything that the lease holds in one commit, also in an interrupted thread. Its locks
+   * count as lost before. Calls that wait end with an {@link UnavailableException}. If the store
+   * cannot be reached, all of it expires after the time to live. Closing it again does nothing.
    */
   @Override
   public void close() {
-    timer.shutdownNow();
-    handovers.close();
-    held.leaveAll(kv);
+    keeper.close();
   }
 
-  /* A wait of null: only a look. Then null is the result if others hold it. */
   private CompletableFuture<HeldLock> claim(
-      String name, int permits, String holder, @Nullable Duration wait) {
+      String name, int permits, String holder, Duration wait, Executor answers) {
     given(name, "name");
-    checkRoom();
-    LockTable.Wish wish = new LockTable.Wish(name, permits, UUID.randomUUID(), holder, timeToLive);
-    Claim claim = new Claim(kv, table, wish, held, waiting, handovers, wait != null);
-    claim.look(); // before the alarm, so that the first look counts however short the wait is
-
-    if (wait != null) {
-      var alarm =
-          timer.schedule(() -> tooLate(claim, wait), wait.toMillis(), TimeUnit.MILLISECONDS);
-      var unused = claim.result().whenComplete((lock, why) -> alarm.cancel(false));
+    if (permits < 1 || permits > MOST_PERMITS) {
+      throw new InvalidArgumentException(
+          "permits is " + permits + ", allowed are 1 to " + MOST_PERMITS);
     }
+    Claim claim = new Claim(keeper, new Claim.Wish(name, permits, holder, checked(wait)), answers);
+    keeper.checkCall(
+        "lock", new Ticket(name, 0, claim.id).encode(), new Seat(claim.id, holder, 0).encode());
+    keeper.add(claim, claim::start);
     return claim.result();
   }
 
-  private static void tooLate(Claim claim, Duration wait) {
-    claim.giveUp(
-        new UnavailableException(
-            "\"" + claim.wish().lock() + "\" was not free within " + wait, null));
-  }
-
-  private static HeldLock await(CompletableFuture<HeldLock> claimed) {
+  private HeldLock take(String name, int permits, String holder, Duration wait) {
+    CompletableFuture<HeldLock> claimed = claim(name, permits, holder, wait, Runnable::run);
     try {
       return claimed.get();
     } catch (InterruptedException e) {
@@ -225,25 +224,19 @@ public final class Lease implements AutoCloseable {
       }
       throw new UnavailableException("interrupted while waiting for a lock", e);
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof RuntimeException cause) {
-        throw cause;
-      }
-      throw new IllegalStateException(e.getCause());
+      throw Keeper.cause(e.getCause());
     }
   }
 
-  private void checkRoom() {
-    if (timer.isShutdown()) {
-      throw closed();
-    }
-    if (held.size() + waiting.size() >= MOST_ENTRIES) {
-      throw new OverloadedException(
-          "the lease holds " + MOST_ENTRIES + " entries, which is its limit; open another lease",
-          Duration.ofSeconds(1));
-    }
+  static ThreadFactory daemons(String name) {
+    return task -> {
+      Thread thread = new Thread(task, name);
+      thread.setDaemon(true);
+      return thread;
+    };
   }
 
-  private static IllegalStateException closed() {
+  static IllegalStateException closed() {
     return new IllegalStateException("the lease is closed");
   }
 

@@ -5,6 +5,7 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Reply;
 import java.util.ArrayList;
@@ -44,6 +45,9 @@ public final class ApplyLoop {
 
     /** An entry has replaced the catalog of routes; the new one can be read in the store. */
     default void routesChanged() {}
+
+    /** An entry has ended a lease that was not renewed. */
+    default void leaseExpired(ExpiredLease lease) {}
 
     /** The loop has ended for good; called once, after the futures completed. */
     void failed(Throwable first);
@@ -216,6 +220,7 @@ public final class ApplyLoop {
         if (batch.hasChangedRoutes()) {
           observer.routesChanged();
         }
+        batch.expiredLeases().forEach(observer::leaseExpired);
       }
     }
     return replies;

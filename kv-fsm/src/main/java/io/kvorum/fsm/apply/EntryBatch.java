@@ -4,6 +4,7 @@ package io.kvorum.fsm.apply;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.RaftBatch;
+import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Interpreter;
 import io.kvorum.fsm.wire.Command;
@@ -41,8 +42,9 @@ final class EntryBatch implements AutoCloseable {
    * @return false if something of it is left out
    */
   boolean carryOut(LogPosition position, Command command, long upTo) {
+    long before = batch.lastCommitTs();
     int done = interpreter.interpret(position, command, upTo).size();
-    last = done == 0 ? last : position;
+    last = done == 0 && batch.lastCommitTs() == before ? last : position; // a lease may have ended
     return done == command.requests().size();
   }
 
@@ -53,6 +55,10 @@ final class EntryBatch implements AutoCloseable {
 
   boolean hasChangedRoutes() {
     return interpreter.hasChangedRoutes();
+  }
+
+  List<ExpiredLease> expiredLeases() {
+    return interpreter.expiredLeases();
   }
 
   boolean isFull() {

@@ -4,6 +4,8 @@ package io.kvorum.fsm.interpret;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
+import io.kvorum.api.internal.LockKeys;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,7 @@ final class CommitRecords {
   static final int FULL_BYTES = 64 * 1024;
 
   private final RaftBatch batch;
+  private final List<KeyRange> lockKeys = new ArrayList<>();
   private CommitRecord.Writer record = new CommitRecord.Writer();
 
   CommitRecords(RaftBatch batch) {
@@ -42,6 +45,9 @@ final class CommitRecords {
     record.begin(commitTs, mutations.size());
     for (Mutation mutation : mutations) {
       record.add(mutation, commitTs);
+      if (LockKeys.contains(mutation.key())) {
+        lockKeys.add(KeyRange.only(mutation.key()));
+      }
     }
     cut();
   }
@@ -50,7 +56,18 @@ final class CommitRecords {
   void prefixDeleted(byte[] prefix, byte @Nullable [] excluded, long commitTs) {
     record.begin(commitTs, 1);
     record.addPrefixDelete(prefix, excluded);
+    lockKeys.add(KeyRange.prefix(prefix).intersection(LockKeys.ALL));
     cut();
+  }
+
+  /** The keys of locks that commits have changed since the last call; a range may be empty. */
+  List<KeyRange> takeLockKeys() {
+    if (lockKeys.isEmpty()) {
+      return List.of();
+    }
+    List<KeyRange> changed = List.copyOf(lockKeys);
+    lockKeys.clear();
+    return changed;
   }
 
   /** Removes the records that the watermark has reached; called before it is raised. */

@@ -32,6 +32,11 @@ final class DueRecords {
     totals.nextDue(Math.min(totals.nextDue(), dueTs));
   }
 
+  /** Takes back what {@link #add} has asked for. */
+  void remove(long dueTs, byte[] recordKey) {
+    batch.deleteRecord(RecordKeys.due(dueTs, recordKey));
+  }
+
   /** Hands over what is due, oldest first, a bounded part of it. */
   void take(long now, Visitor visitor) {
     if (totals.nextDue() > now) {

@@ -3,6 +3,7 @@ package io.kvorum.fsm.interpret;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
@@ -36,6 +37,7 @@ public final class Interpreter {
   private final Uploads uploads;
   private final LargeSweep sweep;
   private final HandOvers handOvers;
+  private final Leases leases;
   private boolean hasChangedRoutes;
 
   /** For all commands that go into the batch: it keeps what it has looked up. */
@@ -51,6 +53,7 @@ public final class Interpreter {
     this.sessions = new Sessions(batch, totals, due);
     this.handOvers = new HandOvers(batch, totals, locks, transactions);
     this.uploads = new Uploads(batch, totals, due, validation, handOvers, commits, shared);
+    this.leases = new Leases(batch, totals, due, commits, validation, handOvers);
     this.sweep = new LargeSweep(batch, shared);
   }
 
@@ -72,13 +75,16 @@ public final class Interpreter {
     if (!isWithin(command.requests().get(0), hint, upTo)) {
       return List.of();
     }
+    totals.term(position.term(), Math.max(batch.lastCommitTs(), hint));
     due.take(Math.max(batch.lastCommitTs(), hint), record -> lookAt(record, hint));
+    leases.endDue(hint);
     List<Outcome> outcomes = new ArrayList<>(command.requests().size());
     for (Request request : command.requests()) {
       if (!isWithin(request, hint, upTo)) {
         break;
       }
       outcomes.add(interpret(position, request, hint));
+      leases.detachOverwritten();
     }
     sessions.write();
     commits.write();
@@ -89,6 +95,11 @@ public final class Interpreter {
   /** Whether a command has replaced the catalog of routes. */
   public boolean hasChangedRoutes() {
     return hasChangedRoutes;
+  }
+
+  /** The leases that have expired with keys in this batch. */
+  public List<ExpiredLease> expiredLeases() {
+    return leases.expired();
   }
 
   private boolean isWithin(Request request, long hint, long upTo) {
@@ -103,6 +114,8 @@ public final class Interpreter {
       sessions.due(RecordKeys.sessionOf(record), now);
     } else if (record[0] == RecordKeys.UPLOAD || record[0] == UploadKeys.PARTS.space()) {
       uploads.due(RecordKeys.uploadOf(record), now);
+    } else if (record[0] == RecordKeys.LEASE || record[0] == RecordKeys.UNSETTLED_LOCK) {
+      leases.due(record);
     } else {
       transactions.due(RecordKeys.transactionOf(record), now);
     }
@@ -146,7 +159,9 @@ public final class Interpreter {
       } else if (request instanceof Request.Routes routes) {
         return routes(routes, now);
       } else if (request instanceof Request.HandOver handOver) {
-        return handOvers.step(handOver, now);
+        return handOver(handOver, now);
+      } else if (request instanceof Request.Lease lease) {
+        return leases.carryOut(lease.batch(), position.term(), now);
       } else if (request instanceof Request.Received received) {
         return received(received, now);
       } else if (request instanceof Request.OpenSession open) {
@@ -244,6 +259,19 @@ public final class Interpreter {
     shared.check(prepare.transaction());
     long lifeMillis = prepare.isOfSeveral() ? validation.lifeMillis(prepare.transaction(), now) : 0;
     return transactions.prepare(prepare, lifeMillis, now);
+  }
+
+  private Outcome handOver(Request.HandOver request, long now) {
+    if (request.step() != Request.HandOver.Step.GIVE || request.ranges().size() != 1) {
+      return handOvers.step(request, now);
+    }
+    KeyRange range = request.ranges().get(0);
+    Outcome outcome = leases.refusalOfMove(range, now);
+    outcome = outcome == null ? handOvers.step(request, now) : outcome;
+    if (outcome instanceof Outcome.Committed given) {
+      leases.detachMoved(range, given.commitTs());
+    }
+    return outcome;
   }
 
   /* No commit of a user: whoever watches has seen it in the group that hands it over. */

@@ -56,6 +56,18 @@ public final class InterpreterLimits {
   /** Longest time to live of a session. */
   public static final long MAX_SESSION_MILLIS = 24 * 3_600_000L;
 
+  /** Most leases that are open at the same time. */
+  public static final int LEASES = 65_536;
+
+  /** Most keys of one lease: twice what a client holds, so that late releases find room. */
+  public static final int LEASE_KEYS = 20_000;
+
+  /** Longest time to live of a lease. */
+  public static final long MAX_LEASE_MILLIS = 3_600_000;
+
+  /** After an election each lease lives this long at least, or for its time to live. */
+  public static final long LEASE_GRACE_MILLIS = 10_000;
+
   /** Most bytes of one chunk of an upload. */
   public static final int CHUNK_BYTES = 256 * 1024;
 

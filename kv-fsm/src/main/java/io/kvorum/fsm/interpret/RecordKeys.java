@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.fsm.wire.TransactionId;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** The keys of the state records, see the package's grammar. */
@@ -14,11 +15,15 @@ final class RecordKeys {
   static final byte READ_LOCK = 'L';
   static final byte RANGE_LOCK = 'R';
   static final byte DUE = 'T';
+  static final byte ATTACHMENT = 'a';
   static final byte TOTALS = 'c';
   static final byte LEVEL = 'f';
   static final byte HOLDINGS = 'h';
   static final byte LINEAGE = 'i';
+  static final byte LEASE_ENTRY = 'k';
+  static final byte LEASE = 'l';
   static final byte MORE_VERSIONS = 'm';
+  static final byte UNSETTLED_LOCK = 'n';
   static final byte OUTCOMES = 'o';
   static final byte ROUTES = 'r';
   static final byte SESSION = 's';
@@ -116,6 +121,32 @@ final class RecordKeys {
     return ByteBuffer.allocate(1 + ID_BYTES).put(OUTCOMES).putLong(session).putLong(run).array();
   }
 
+  // ---- leases --------------------------------------------------------------------------------
+
+  static byte[] lease(UUID lease) {
+    return put(ByteBuffer.allocate(1 + ID_BYTES).put(LEASE), lease).array();
+  }
+
+  static UUID leaseOf(byte[] leaseKey) {
+    return uuid(ByteBuffer.wrap(leaseKey, 1, ID_BYTES));
+  }
+
+  static byte[] leaseEntry(UUID lease, UUID entry) {
+    return put(put(ByteBuffer.allocate(1 + 2 * ID_BYTES).put(LEASE_ENTRY), lease), entry).array();
+  }
+
+  static KeyRange leaseEntries(UUID lease) {
+    return KeyRange.prefix(put(ByteBuffer.allocate(1 + ID_BYTES).put(LEASE_ENTRY), lease).array());
+  }
+
+  static ByteBuffer put(ByteBuffer bytes, UUID id) {
+    return bytes.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+  }
+
+  static UUID uuid(ByteBuffer bytes) {
+    return new UUID(bytes.getLong(), bytes.getLong());
+  }
+
   // ---- commits -------------------------------------------------------------------------------
 
   /** What was changed by commits, of which this is the last. */
@@ -166,10 +197,7 @@ final class RecordKeys {
 
   // ---- due -----------------------------------------------------------------------------------
 
-  /**
-   * A record to look at, of a session, a transaction or an upload, once time has come to {@code
-   * dueTs}.
-   */
+  /** A record to look at once time has come to {@code dueTs}. */
   static byte[] due(long dueTs, byte[] record) {
     return ByteBuffer.allocate(1 + Long.BYTES + record.length)
         .put(DUE)

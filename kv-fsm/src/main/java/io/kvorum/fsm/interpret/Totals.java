@@ -3,11 +3,12 @@ package io.kvorum.fsm.interpret;
 
 import io.kvorum.api.RaftBatch;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
- * How many sessions, transactions of two phases and open uploads there are, and when something is
- * due next: what tells a plain write, with one lookup for a whole group of entries, that it has
- * nothing to look for.
+ * How many sessions, transactions of two phases, open uploads and leases there are, and when
+ * something is due next: what tells a plain write, with one lookup for a whole group of entries,
+ * that it has nothing to look for.
  */
 final class Totals {
 
@@ -17,6 +18,11 @@ final class Totals {
   /** As it is before ranges are handed over. */
   private static final int SECOND_BYTES = FIRST_BYTES + Integer.BYTES + Long.BYTES;
 
+  /** As it is without leases. */
+  private static final int THIRD_BYTES = SECOND_BYTES + Long.BYTES;
+
+  private static final int LEASE_BYTES = Integer.BYTES + 2 * Long.BYTES;
+
   private final RaftBatch batch;
   private int sessions;
   private int prepared;
@@ -24,6 +30,9 @@ final class Totals {
   private int unsettled;
   private long lastPhaseTwo;
   private long holdingsTs;
+  private int leases;
+  private long term;
+  private long termTs;
   private long nextDue = Long.MAX_VALUE;
 
   Totals(RaftBatch batch) {
@@ -41,6 +50,11 @@ final class Totals {
       }
       if (bytes.hasRemaining()) {
         holdingsTs = bytes.getLong();
+      }
+      if (bytes.hasRemaining()) {
+        leases = bytes.getInt();
+        term = bytes.getLong();
+        termTs = bytes.getLong();
       }
     }
   }
@@ -87,6 +101,38 @@ final class Totals {
     write();
   }
 
+  int leases() {
+    return leases;
+  }
+
+  /** A lease is opened by an entry of this term. */
+  void addLease(long entryTerm) {
+    if (leases++ == 0) {
+      term = entryTerm;
+      termTs = 0;
+    }
+    write();
+  }
+
+  void removeLease() {
+    leases--;
+    write();
+  }
+
+  /** An entry of this term is applied at this time. Noted only while there are leases. */
+  void term(long entryTerm, long now) {
+    if (leases > 0 && entryTerm != term) {
+      term = entryTerm;
+      termTs = now;
+      write();
+    }
+  }
+
+  /** The time of the leader's first command; 0 if no lease is older than that. */
+  long termTs() {
+    return termTs;
+  }
+
   /** A transaction of two phases has committed. */
   void phaseTwo(long commitTs) {
     lastPhaseTwo = commitTs;
@@ -131,11 +177,11 @@ final class Totals {
   }
 
   private void write() {
-    boolean isFirst = unsettled == 0 && lastPhaseTwo == 0 && holdingsTs == 0;
-    boolean isSecond = holdingsTs == 0;
+    boolean isThird = leases == 0;
+    boolean isSecond = isThird && holdingsTs == 0;
+    boolean isFirst = isSecond && unsettled == 0 && lastPhaseTwo == 0;
     ByteBuffer bytes =
-        ByteBuffer.allocate(
-                isFirst ? FIRST_BYTES : isSecond ? SECOND_BYTES : SECOND_BYTES + Long.BYTES)
+        ByteBuffer.allocate(THIRD_BYTES + LEASE_BYTES)
             .putInt(sessions)
             .putInt(prepared)
             .putLong(nextDue)
@@ -146,6 +192,9 @@ final class Totals {
     if (!isSecond) {
       bytes.putLong(holdingsTs);
     }
-    batch.putRecord(RecordKeys.totals(), bytes.array());
+    if (!isThird) {
+      bytes.putInt(leases).putLong(term).putLong(termTs);
+    }
+    batch.putRecord(RecordKeys.totals(), Arrays.copyOf(bytes.array(), bytes.position()));
   }
 }

@@ -36,13 +36,23 @@ final class Validation {
     return conflict == null ? lockOnWrites(mutations, now) : conflict;
   }
 
+  /** Whether a prepared transaction keeps writes of this valid key out. */
+  boolean isLocked(byte[] key, long now) {
+    return totals.prepared() > 0 && transactions.lockMet(() -> locks.onWrite(key), now) != null;
+  }
+
+  /** The refusal of a write to any key of the range; null: it may happen. */
+  @Nullable Outcome ofWriteRange(KeyRange range, long now) {
+    return transactions.lockMet(() -> locks.onWriteRange(range), now);
+  }
+
   /** The refusal of a prefix delete; null: it may happen. */
   @Nullable Outcome ofDeletePrefix(byte[] prefix, byte @Nullable [] excluded, long now) {
     if (totals.prepared() == 0) {
       return null;
     }
     for (KeyRange range : Ranges.ofPrefix(prefix, excluded)) {
-      Outcome locked = transactions.lockMet(() -> locks.onWriteRange(range), now);
+      Outcome locked = ofWriteRange(range, now);
       if (locked != null) {
         return locked;
       }

@@ -120,6 +120,28 @@
  * <p>A transaction may give a large value that it has read to more keys. They share the upload,
  * which goes with the last version that refers to it.
  *
+ * <p><b>Leases.</b> A {@code Lease} request opens or renews a lease and carries out its steps, all
+ * in one commit. It needs no session: one whose sequence is not above the last is {@code STALE},
+ * and each step can be repeated. A lease keeps <i>keys</i> without an expiry: the seats and tickets
+ * of {@link io.kvorum.api.lock}, and announced values. An <i>attachment</i> names the version that
+ * it keeps, so a later write of the key is never deleted with the lease.
+ *
+ * <ul>
+ *   <li>A free seat goes to the first attached ticket, in the commit that frees the seat. A seat
+ *       without an attachment was written by a transaction, and is taken until it is deleted or
+ *       expires. A lock whose tickets wait for that is <i>unsettled</i>, and looked at every
+ *       {@value io.kvorum.fsm.interpret.LockGrants#POLL_MILLIS} ms.
+ *   <li>A lease expires when its time to live has passed since its last request, but no sooner than
+ *       {@link io.kvorum.fsm.interpret.InterpreterLimits#LEASE_GRACE_MILLIS}, or its time to live,
+ *       after the first command of a term. Its end deletes all its keys in one commit. Only keys
+ *       that a prepared transaction locks go later.
+ *   <li>Another write of a seat or ticket ends its attachment. So does {@code GIVE}, which writes
+ *       the keys of its range again with the lease's time to live: they travel as plain values, and
+ *       the lease attaches them in their new group. The keys of locks are detached all together.
+ *   <li>A <i>notice</i> tells a lease of a hand-over or a detached key, in each reply until a
+ *       request acknowledges one of these replies.
+ * </ul>
+ *
  * <p><b>Feature level.</b> {@code RaiseLevel} says that each replica knows what came with a level,
  * see {@link io.kvorum.fsm.interpret.FeatureLevel}. The effect of a request may differ from one
  * level to the next, never between replicas.
@@ -133,15 +155,20 @@
  *   'K' userKey                        -> id                          write lock
  *   'L' userKey                        -> id...                       read lock
  *   'R' id u32 ordinal                 -> bound bound                 range lock
- *   'T' u64 dueTs record's key         -> nothing                     to be looked at: 's', 'u', 'x'
+ *   'T' u64 dueTs record's key         -> nothing                     to be looked at: l n p s u x
+ *   'a' userKey                        -> lease entry u64 commitTs u32 permits     attachment
  *   'c'                                -> u32 sessions u32 prepared u64 nextDue u32 openUploads
  *                                         [u32 unsettled u64 lastPhaseTwo]        absent: 0
  *                                         [u64 changes with 'h']                  absent: 0
+ *                                         [u32 leases u64 term u64 termTs]        absent: 0
  *   'f'                                -> u8 level                    feature level; absent: 1
  *   'g'                                -> u64 done u64 target next    walk over 'v'
  *   'h'                                -> part*                       holdings; absent: every key
  *   'i'                                -> history+                    lineage, oldest first
+ *   'k' lease entry                    -> userKey                     key of a lease
+ *   'l' lease                          -> LeaseRecordProto
  *   'm' u64 upload                     -> u64                         references to it besides one
+ *   'n' key of seat 0                  -> nothing                     unsettled lock
  *   'o' u64 session u64 run            -> OutcomesRecordProto         sequences of the run
  *   'p' u64 upload                     -> UploadRecordProto           of parts
  *   'p' u64 upload u64 number          -> sha256(32) u32 length       part, beside the log
@@ -154,7 +181,7 @@
  *   'x' id                             -> TransactionRecordProto      writes and reads included
  *   'y' id                             -> nothing                     decided here, not settled
  *
- *   id    := u64 high u64 low
+ *   id, lease, entry := u64 high u64 low
  *   bound := u32 length bytes | u32 -1                                none
  *   part  := u8 state u64 since u64 move bound bound                  state: as they are declared
  *   history := id u8 isFork u64 term u64 index u64 parentTs u64 beginTs
@@ -199,6 +226,8 @@
  *   <li>T12. The chunks or parts of an upload are all there, and none that belongs to no upload;
  *       each upload is open, or belongs to as many versions and prepared transactions as are
  *       counted. Every large version that a read at or above the watermark can see has its upload.
+ *   <li>T13. Attachments and the keys of leases name each other, and each lease counts its keys.
+ *       While a seat is free and an attached ticket waits for it, the lock is unsettled.
  * </ol>
  */
 @NullMarked

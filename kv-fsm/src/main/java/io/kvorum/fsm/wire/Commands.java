@@ -148,6 +148,16 @@ public final class Commands {
     return parts;
   }
 
+  /** Whether the bytes are a command with one {@link Request.Lease}. Faster than decoding it. */
+  public static boolean isLease(ByteString bytes) {
+    try {
+      List<RequestProto> requests = parse(bytes).getRequestsList();
+      return requests.size() == 1 && requests.get(0).hasLease();
+    } catch (MalformedCommandException e) {
+      return false;
+    }
+  }
+
   /* The parsed fields point into the bytes, if those lie in one array. */
   private static CommandProto parse(ByteString bytes) {
     CodedInputStream in = bytes.newCodedInput();

@@ -3,6 +3,7 @@ package io.kvorum.fsm.wire;
 
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.internal.LeaseReply;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Objects;
@@ -133,6 +134,9 @@ public sealed interface Outcome {
    * @param count the limit
    */
   record UploadsOpen(int count) implements Outcome {}
+
+  /** What became of a {@link Request.Lease}. */
+  record Leased(LeaseReply reply) implements Outcome {}
 
   /** It was refused: the session was never opened, was closed, or has expired. */
   record SessionUnknown() implements Outcome {}

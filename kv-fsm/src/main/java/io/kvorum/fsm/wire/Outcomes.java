@@ -66,6 +66,8 @@ public final class Outcomes {
       proto.setInvalid(invalid.why());
     } else if (outcome instanceof Outcome.Duplicate duplicate) {
       proto.setDuplicate(toProto(duplicate));
+    } else if (outcome instanceof Outcome.Leased leased) {
+      proto.setLease(LeaseWire.toProto(leased.reply()));
     } else if (outcome instanceof Outcome.Fenced) {
       proto.setFenced(true);
     } else if (outcome instanceof Outcome.SessionUnknown) {
@@ -157,6 +159,7 @@ public final class Outcomes {
       case START_TOO_OLD -> new Outcome.StartTooOld(outcome.getStartTooOld());
       case SESSION_UNKNOWN -> new Outcome.SessionUnknown();
       case SEQUENCE_FORGOTTEN -> new Outcome.SequenceForgotten(outcome.getSequenceForgotten());
+      case LEASE -> new Outcome.Leased(LeaseWire.toReply(outcome.getLease()));
       case FENCED -> new Outcome.Fenced();
       case UPLOAD_UNKNOWN -> new Outcome.UploadUnknown();
       case UPLOADS_OPEN -> new Outcome.UploadsOpen(outcome.getUploadsOpen());

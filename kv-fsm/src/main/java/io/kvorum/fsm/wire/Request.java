@@ -3,6 +3,7 @@ package io.kvorum.fsm.wire;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.internal.LeaseBatch;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -28,6 +29,9 @@ public sealed interface Request {
 
   /** From this level on the history of a group has an id. */
   int HISTORY_LEVEL = 3;
+
+  /** From this level on the state machine keeps leases, and grants locks. */
+  int LEASE_LEVEL = 3;
 
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
@@ -245,6 +249,15 @@ public sealed interface Request {
    *     session after which it expires
    */
   record OpenSession(long timeToLiveMillis) implements Request {}
+
+  /** Open, renew or end a lease, and change what it holds. */
+  record Lease(LeaseBatch batch) implements Request {
+
+    @Override
+    public int level() {
+      return LEASE_LEVEL;
+    }
+  }
 
   /** Prolong a session. */
   record KeepAlive(long session) implements Request {}

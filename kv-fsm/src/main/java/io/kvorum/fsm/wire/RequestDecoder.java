@@ -103,6 +103,7 @@ final class RequestDecoder {
         yield new Request.Received(
             request.getReceived().getMove(), toMutations(request.getReceived().getMutationsList()));
       }
+      case LEASE -> new Request.Lease(LeaseWire.toBatch(request.getLease()));
       case SESSION -> toSession(request.getSession());
       case WATERMARK -> {
         checkKnown(request.getWatermark(), "watermark");

@@ -78,6 +78,8 @@ final class RequestEncoder {
       proto.setWatermark(WatermarkProto.newBuilder().setMinRetainedTs(watermark.minRetainedTs()));
     } else if (inner instanceof Request.Clock clock) {
       proto.setClock(ClockProto.newBuilder().setAtLeast(clock.atLeast()));
+    } else if (inner instanceof Request.Lease lease) {
+      proto.setLease(LeaseWire.toProto(lease.batch()));
     } else if (inner instanceof Request.Fence) {
       proto.setFence(FenceProto.getDefaultInstance());
     } else if (inner instanceof Request.RaiseLevel raise) {

@@ -27,6 +27,8 @@
  *                                                           none, and upload 0: a new one
  *                | RaiseLevel { level }                     since version 2
  *                | BeginHistory { id, fork_at }             since version 3
+ *                | Lease { lease, sequence, acknowledged, millis, owner, step..., ends }
+ *                                                           since version 3
  *                | Settled { id }                           since version 2
  *                | Decide { id, before }                    since version 2
  *                | Routes { replaced, content }             since version 2
@@ -35,6 +37,7 @@
  *   once         = session, sequence, acknowledged_below    0: nothing is said
  *   next         = skipped, acknowledged_more               see below
  *   transaction  = start_ts, mutation..., read_key..., read_range(start?, end?)...
+ *   step         = entry, acquire | keep | release | announce | withdraw
  *   part         = sha256(32) length(u32)                   bytes beside the log
  *   id           = high, low                                128 bits, made by who begins it; high
  *                                                           names the group that decides, if there
@@ -52,6 +55,7 @@
  *                | duplicate(outcome, term, index) | fenced
  *                | session_unknown | sequence_forgotten(oldest)
  *                | upload_unknown | uploads_open(count) | not_held(key)
+ *                | lease(status, commit_ts, result..., notice...)
  * </pre>
  *
  * <p>What the requests do, and which outcome says what, is specified in the package {@code
@@ -92,7 +96,7 @@
  *   <li>2 adds RaiseLevel, values whose time to live begins with their commit, transactions over
  *       several groups (partners, Settled and Decide), Routes, what hands ranges over, and
  *       UploadParts. Of the release 0.2.
- *   <li>3 adds BeginHistory.
+ *   <li>3 adds BeginHistory and Lease.
  * </ul>
  */
 @NullMarked

@@ -23,6 +23,7 @@ import io.kvorum.raft.host.Host;
 import io.kvorum.raft.host.NodeSettings;
 import io.kvorum.raft.kv.LargeReads;
 import io.kvorum.raft.kv.NodeKv;
+import io.kvorum.raft.kv.NodeLeases;
 import io.kvorum.raft.kv.NodeOutcomes;
 import io.kvorum.raft.kv.NodeReads;
 import io.kvorum.raft.kv.NodeTransactions;
@@ -139,6 +140,7 @@ public final class FarGroup implements Access, ReadPoint, AutoCloseable {
             writes,
             transactions,
             new NodeOutcomes(store::until, submitter, this, host.threads(), serving),
+            new NodeLeases(host.id(), serving, first.state().observation().lostLeases(), writes),
             first.watches(),
             host.threads(),
             times,

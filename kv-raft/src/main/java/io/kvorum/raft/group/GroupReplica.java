@@ -29,6 +29,7 @@ import io.kvorum.raft.host.NodeSettings;
 import io.kvorum.raft.kv.GroupGround;
 import io.kvorum.raft.kv.LargeReads;
 import io.kvorum.raft.kv.NodeKv;
+import io.kvorum.raft.kv.NodeLeases;
 import io.kvorum.raft.kv.NodeOutcomes;
 import io.kvorum.raft.kv.NodeReads;
 import io.kvorum.raft.kv.NodeTransactions;
@@ -324,6 +325,7 @@ public final class GroupReplica {
         writes,
         new NodeTransactions(ground, threads, observation.counts()),
         new NodeOutcomes(call -> state.store(), submitter, readPoints, threads, serving),
+        new NodeLeases(host.id(), serving, observation.lostLeases(), writes),
         watches,
         threads,
         observation.times(),
@@ -336,6 +338,14 @@ public final class GroupReplica {
    * @param whenFailed run once after a failure, from before or later
    */
   public void start(Runnable whenFailed) {
+    state
+        .events()
+        .watchLeases(
+            lease -> {
+              if (server.isReadyLeader()) {
+                state.observation().lostLeases().expired(server.self(), lease);
+              }
+            });
     state
         .events()
         .connect(

@@ -4,6 +4,7 @@ package io.kvorum.raft.group;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.ReplicaListener;
+import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.call.Serving;
@@ -14,6 +15,7 @@ import io.kvorum.raft.peer.Refusal;
 import io.kvorum.raft.read.AppliedWaiters;
 import io.kvorum.raft.tls.Speaker;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,7 @@ final class ReplicaEvents implements ReplicaListener {
   private volatile @Nullable Runnable onFailure;
   private volatile @Nullable Runnable onLeader;
   private volatile Runnable onRoutes = () -> {};
+  private volatile Consumer<ExpiredLease> onExpiry = lease -> {};
 
   /**
    * @param discardLog removes the entries of the Raft log, which is not open
@@ -116,6 +119,15 @@ final class ReplicaEvents implements ReplicaListener {
   @Override
   public void routesChanged() {
     onRoutes.run();
+  }
+
+  void watchLeases(Consumer<ExpiredLease> watcher) {
+    onExpiry = watcher;
+  }
+
+  @Override
+  public void leaseExpired(ExpiredLease lease) {
+    onExpiry.accept(lease);
   }
 
   @Override

@@ -4,9 +4,9 @@ package io.kvorum.raft.health;
 import io.kvorum.raft.observe.TimeObservers;
 
 /** Where the parts of a replica put what they measure and count. */
-public record Observation(TimeObservers times, Counts counts) {
+public record Observation(TimeObservers times, Counts counts, LostLeases lostLeases) {
 
   public Observation() {
-    this(new TimeObservers(), new Counts());
+    this(new TimeObservers(), new Counts(), new LostLeases());
   }
 }

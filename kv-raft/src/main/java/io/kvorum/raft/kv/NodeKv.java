@@ -17,6 +17,7 @@ import io.kvorum.api.ScanPage;
 import io.kvorum.api.ScanToken;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.raft.call.CallThreads;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Waiting;
@@ -36,7 +37,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The replicated store as one node offers it, with one timeout. */
-public final class NodeKv implements ReplicatedKv {
+public final class NodeKv implements ReplicatedKv, LeaseLog.Source {
 
   private static final byte[] NO_BYTES = {};
 
@@ -44,6 +45,7 @@ public final class NodeKv implements ReplicatedKv {
   private final NodeWrites writes;
   private final NodeTransactions transactions;
   private final NodeOutcomes outcomes;
+  private final NodeLeases leases;
   private final Watches watches;
   private final CallThreads threads;
   private final TimeObservers times;
@@ -55,11 +57,12 @@ public final class NodeKv implements ReplicatedKv {
       NodeWrites writes,
       NodeTransactions transactions,
       NodeOutcomes outcomes,
+      NodeLeases leases,
       Watches watches,
       CallThreads threads,
       TimeObservers times,
       Duration timeout) {
-    this(reads, writes, transactions, outcomes, watches, threads, times, timeout, null);
+    this(reads, writes, transactions, outcomes, leases, watches, threads, times, timeout, null);
   }
 
   private NodeKv(
@@ -67,6 +70,7 @@ public final class NodeKv implements ReplicatedKv {
       NodeWrites writes,
       NodeTransactions transactions,
       NodeOutcomes outcomes,
+      NodeLeases leases,
       Watches watches,
       CallThreads threads,
       TimeObservers times,
@@ -76,6 +80,7 @@ public final class NodeKv implements ReplicatedKv {
     this.writes = writes;
     this.transactions = transactions;
     this.outcomes = outcomes;
+    this.leases = leases;
     this.watches = watches;
     this.threads = threads;
     this.times = times;
@@ -86,7 +91,15 @@ public final class NodeKv implements ReplicatedKv {
   /** The same store, which finds the timestamps of its reads in another way. */
   public NodeKv reading(ReadPoint points) {
     return new NodeKv(
-        reads.with(points), writes, transactions, outcomes, watches, threads, times, timeout);
+        reads.with(points),
+        writes,
+        transactions,
+        outcomes,
+        leases,
+        watches,
+        threads,
+        times,
+        timeout);
   }
 
   @Override
@@ -273,6 +286,16 @@ public final class NodeKv implements ReplicatedKv {
         token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()), deadline());
   }
 
+  @Override
+  public NodeLeases leaseLog() {
+    return leases;
+  }
+
+  @Override
+  public Duration timeout() {
+    return timeout;
+  }
+
   /** Tells this store from others. */
   public StoreId storeId() {
     return transactions.storeId();
@@ -286,13 +309,14 @@ public final class NodeKv implements ReplicatedKv {
   @Override
   public ReplicatedKv withTimeout(Duration newTimeout) {
     Deadline.checkTimeout(newTimeout, "timeout");
-    return new NodeKv(reads, writes, transactions, outcomes, watches, threads, times, newTimeout);
+    return new NodeKv(
+        reads, writes, transactions, outcomes, leases, watches, threads, times, newTimeout);
   }
 
   /** The same store for a part of a call, which ends when the whole call does. */
   public NodeKv until(Deadline deadline) {
     return new NodeKv(
-        reads, writes, transactions, outcomes, watches, threads, times, timeout, deadline);
+        reads, writes, transactions, outcomes, leases, watches, threads, times, timeout, deadline);
   }
 
   private Deadline deadline() {

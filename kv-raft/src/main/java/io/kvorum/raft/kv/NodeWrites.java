@@ -7,8 +7,11 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.LeaseReply;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.call.Deadline;
@@ -209,6 +212,24 @@ public final class NodeWrites {
     return level.has(request.level())
         ? submitter.write(encoded, deadline)
         : submitter.writeAfter(() -> level.reach(request.level(), deadline), encoded, deadline);
+  }
+
+  /** Whether the group's state machine keeps leases, as far as this node knows. */
+  boolean keepsLeases() {
+    return level.has(Request.LEASE_LEVEL);
+  }
+
+  /** Submits a batch of a lease, see {@link Submitter#lease}. */
+  CompletableFuture<LeaseReply> lease(LeaseBatch batch, Deadline deadline) {
+    return submitter
+        .lease(Commands.of(new Request.Lease(batch)), deadline)
+        .thenApply(
+            reply -> {
+              if (reply.outcomes().get(0) instanceof Outcome.Leased leased) {
+                return leased.reply();
+              }
+              throw new KvException("a lease was refused: " + reply.outcomes().get(0));
+            });
   }
 
   /** The checks of what this node may write. */

@@ -18,6 +18,7 @@ import io.kvorum.api.ScanPage;
 import io.kvorum.api.ScanToken;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.raft.call.CallThreads;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Waiting;
@@ -46,11 +47,12 @@ import org.jspecify.annotations.Nullable;
  * All groups as one store: each call goes to the groups that hold its keys. A call for one group
  * costs what it costs there.
  */
-public final class ShardedKv implements ReplicatedKv {
+public final class ShardedKv implements ReplicatedKv, LeaseLog.Source {
 
   private static final byte[] FIRST_KEY = {0};
 
   private final Shards shards;
+  private final LeaseLog leases;
   private final Rerouting rerouting;
   private final NodeTransactions transactions;
   private final CallThreads threads;
@@ -61,12 +63,14 @@ public final class ShardedKv implements ReplicatedKv {
   /**
    * @param watches serve the subscribers of watches over several groups
    */
-  ShardedKv(Shards shards, Watches watches, Duration timeout) {
-    this(shards, watches, timeout, null);
+  ShardedKv(Shards shards, LeaseLog leases, Watches watches, Duration timeout) {
+    this(shards, leases, watches, timeout, null);
   }
 
-  private ShardedKv(Shards shards, Watches watches, Duration timeout, @Nullable Deadline end) {
+  private ShardedKv(
+      Shards shards, LeaseLog leases, Watches watches, Duration timeout, @Nullable Deadline end) {
     this.shards = shards;
+    this.leases = leases;
     this.rerouting = new Rerouting(shards);
     this.transactions = shards.transactions();
     this.threads = shards.threads();
@@ -82,7 +86,7 @@ public final class ShardedKv implements ReplicatedKv {
 
   /* The same store for the parts of one call. */
   private ShardedKv until(Deadline deadline) {
-    return new ShardedKv(shards, watches, timeout, deadline);
+    return new ShardedKv(shards, leases, watches, timeout, deadline);
   }
 
   /* The group that can answer for some keys. */
@@ -636,6 +640,16 @@ public final class ShardedKv implements ReplicatedKv {
   }
 
   @Override
+  public LeaseLog leaseLog() {
+    return leases;
+  }
+
+  @Override
+  public Duration timeout() {
+    return timeout;
+  }
+
+  @Override
   public boolean owns(Transaction transaction) {
     return transactions.storeId().owns(transaction);
   }
@@ -643,6 +657,6 @@ public final class ShardedKv implements ReplicatedKv {
   @Override
   public ReplicatedKv withTimeout(Duration newTimeout) {
     Deadline.checkTimeout(newTimeout, "timeout");
-    return new ShardedKv(shards, watches, newTimeout);
+    return new ShardedKv(shards, leases, watches, newTimeout);
   }
 }

@@ -18,6 +18,7 @@ import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.group.GroupReplica;
+import io.kvorum.raft.kv.NodeLeases;
 import io.kvorum.raft.kv.NodeTransactions;
 import io.kvorum.raft.read.ReadPoint;
 import java.nio.file.Path;
@@ -44,6 +45,7 @@ public final class Sharding {
   private final Catalog catalog;
   private final Function<String, Optional<GroupReplica>> replicas;
   private final Shards shards;
+  private final NodeLeases leases;
   private final Mover mover;
   private final AtomicBoolean looking = new AtomicBoolean();
   private final Timer timer;
@@ -77,6 +79,15 @@ public final class Sharding {
     this.shards =
         new Shards(
             first.kv().storeId().sharded(), catalog, replicas, elsewhere, numbers, timer, threads);
+    this.leases =
+        first
+            .kv()
+            .leaseLog()
+            .over(
+                shards,
+                keys ->
+                    shards.table().routes().parts(keys).stream().map(Routes.Part::group).toList(),
+                group -> shards.get(group).writes());
     this.mover = new Mover(first.server().self(), shards);
     this.timer = timer;
     this.threads = threads;
@@ -194,7 +205,7 @@ public final class Sharding {
       Object unused = catalog.awaitNewest(Deadline.after(timeout));
     }
     Object unused = shards.table();
-    return new ShardedKv(shards, first.watches(), timeout);
+    return new ShardedKv(shards, leases, first.watches(), timeout);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#balance}. */

@@ -4,6 +4,7 @@ package io.kvorum.raft.submit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.internal.LeaseStep;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -61,6 +62,8 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
   private static boolean storesNoValue(Request request, List<KeyRange> deleted) {
     if (request instanceof Request.Once once) {
       return storesNoValue(once.request(), deleted);
+    } else if (request instanceof Request.Lease lease) {
+      return lease.batch().steps().stream().noneMatch(LeaseStep::adds);
     } else if (request instanceof Request.DeletePrefix delete) {
       return deleted.add(KeyRange.prefix(delete.prefix()));
     } else if (request instanceof Request.Write write) {

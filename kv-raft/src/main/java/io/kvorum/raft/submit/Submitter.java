@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.call.Deadline;
@@ -122,11 +123,21 @@ public final class Submitter {
     try {
       return admit(Submission.Kind.FORWARDED, command, command.size(), deadline).reply();
     } catch (OverloadedException | DiskFullException e) {
-      if (!Urgency.is(command, request -> true)) {
-        throw e;
+      if (Urgency.is(command, request -> true)) {
+        return urgentHere(command, deadline);
+      } else if (e instanceof OverloadedException && Commands.isLease(command)) {
+        return beside(Submission.Kind.FORWARDED, command, deadline);
       }
-      return urgentHere(command, deadline);
+      throw e;
     }
+  }
+
+  /**
+   * Submits a batch of a lease. It is taken while too much is under way, too: a lease has one batch
+   * under way at a time, and loses its locks if that waits.
+   */
+  public CompletableFuture<Reply> lease(ByteString command, Deadline deadline) {
+    return beside(command, deadline);
   }
 
   /**

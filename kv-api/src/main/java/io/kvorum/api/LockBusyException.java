@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.time.Duration;
+
+/**
+ * The store has answered, and others have held the lock for the whole wait. Any other {@link
+ * UnavailableException} of a lock means that the store was not reached.
+ *
+ * <p>Example: {@link TryLaterException}.
+ */
+public final class LockBusyException extends UnavailableException {
+
+  private static final long serialVersionUID = 1L;
+
+  public LockBusyException(String lock, Duration wait) {
+    super("\"" + lock + "\" was not free within " + wait, null);
+  }
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.KeyRange;
+import java.util.Arrays;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys and values of locks, as {@link io.kvorum.api.lock} specifies them. Users can write any
+ * bytes there, so each decoder answers null for bytes of another form.
+ */
+public final class LockKeys {
+
+  private static final byte[] PREFIX = "kvorum.lock/".getBytes(UTF_8);
+  private static final byte[] SEAT_PREFIX = "kvorum.lock/seat/".getBytes(UTF_8);
+  private static final byte[] QUEUE_PREFIX = "kvorum.lock/queue/".getBytes(UTF_8);
+
+  /** All keys of locks. */
+  public static final KeyRange ALL = KeyRange.prefix(PREFIX);
+
+  /** The seats of all locks. */
+  public static final KeyRange SEATS = KeyRange.prefix(SEAT_PREFIX);
+
+  /** The owner of a seat that is free, and only remembers where its queue begins. */
+  public static final UUID NO_OWNER = new UUID(0, 0);
+
+  /** The most seats of one lock. */
+  public static final int MOST_PERMITS = 100;
+
+  private static final Codec<SeatKey> SEAT_KEY = Codec.ofRecord(SeatKey.class);
+  private static final Codec<Seat> SEAT = Codec.ofRecord(Seat.class);
+  private static final Codec<Ticket> TICKET = Codec.ofRecord(Ticket.class);
+  private static final Codec<Waiter> WAITER = Codec.ofRecord(Waiter.class);
+
+  private LockKeys() {}
+
+  /** The place of one holder. A semaphore has one for each permit, any other lock only number 0. */
+  public record SeatKey(String lock, int number) {
+
+    public byte[] encode() {
+      return joined(SEAT_PREFIX, SEAT_KEY.encode(this));
+    }
+
+    public static @Nullable SeatKey decode(byte[] key) {
+      return decodeKey(SEAT_PREFIX, SEAT_KEY, key);
+    }
+  }
+
+  /**
+   * The value of a seat.
+   *
+   * @param owner the id of the claim that holds it
+   * @param holder the candidate of an election; empty for other locks
+   * @param queueFrom no ticket of the lock is older; a scan of the queue skips the deleted ones so
+   */
+  public record Seat(UUID owner, String holder, long queueFrom) {
+
+    public boolean isFree() {
+      return owner.equals(NO_OWNER);
+    }
+
+    public byte[] encode() {
+      return SEAT.encode(this);
+    }
+
+    public static @Nullable Seat decode(byte @Nullable [] value) {
+      return decodeOrNull(SEAT, value);
+    }
+  }
+
+  /**
+   * A place in the queue of a lock.
+   *
+   * @param since a timestamp, which orders the queue
+   * @param id of the claim that waits
+   */
+  public record Ticket(String lock, long since, UUID id) {
+
+    public byte[] encode() {
+      return joined(QUEUE_PREFIX, TICKET.encode(this));
+    }
+
+    public static @Nullable Ticket decode(byte[] key) {
+      return decodeKey(QUEUE_PREFIX, TICKET, key);
+    }
+  }
+
+  /** The value of a ticket: what its seat will be written with. */
+  public record Waiter(String holder, long timeToLiveMillis) {
+
+    public byte[] encode() {
+      return WAITER.encode(this);
+    }
+
+    public static @Nullable Waiter decode(byte @Nullable [] value) {
+      return decodeOrNull(WAITER, value);
+    }
+  }
+
+  /** Whether the key is one of {@link #ALL}. */
+  public static boolean contains(byte[] key) {
+    return startsWith(key, PREFIX);
+  }
+
+  /** The seats of a lock. */
+  public static KeyRange seats(String lock) {
+    return KeyRange.of(new SeatKey(lock, 0).encode(), new SeatKey(lock, MOST_PERMITS).encode());
+  }
+
+  /** The tickets of a lock from a timestamp on. */
+  public static KeyRange queue(String lock, long from) {
+    UUID lowest = new UUID(0, 0);
+    return KeyRange.of(
+        new Ticket(lock, from, lowest).encode(), new Ticket(lock, Long.MAX_VALUE, lowest).encode());
+  }
+
+  private static byte[] joined(byte[] prefix, byte[] rest) {
+    byte[] key = Arrays.copyOf(prefix, prefix.length + rest.length);
+    System.arraycopy(rest, 0, key, prefix.length, rest.length);
+    return key;
+  }
+
+  private static boolean startsWith(byte[] key, byte[] prefix) {
+    return key.length >= prefix.length
+        && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
+  }
+
+  private static <T> @Nullable T decodeKey(byte[] prefix, Codec<T> codec, byte[] key) {
+    return startsWith(key, prefix)
+        ? decodeOrNull(codec, Arrays.copyOfRange(key, prefix.length, key.length))
+        : null;
+  }
+
+  private static <T> @Nullable T decodeOrNull(Codec<T> codec, byte @Nullable [] bytes) {
+    try {
+      return bytes == null ? null : codec.decode(bytes);
+    } catch (RuntimeException e) {
+      return null;
+    }
+  }
+}

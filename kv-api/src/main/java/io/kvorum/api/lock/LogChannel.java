@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.lock;
+
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.LeaseReply;
+import io.kvorum.api.internal.LeaseStep;
+import io.kvorum.api.internal.StepResult;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lease in the state machine of one group. One batch is under way at a time, so a busy lease
+ * sends few large ones and needs no place among the writes in flight. Each batch renews the lease.
+ */
+final class LogChannel implements Channel {
+
+  private static final int BATCH_BYTES = 256 * 1024;
+  private static final Duration SHORTEST_TIMEOUT = Duration.ofSeconds(2);
+
+  private final Keeper keeper;
+  private final LeaseLog log;
+  private final String group;
+  private final Duration timeout;
+  private final Deque<Entry> queue = new ArrayDeque<>();
+
+  private UUID lease = UUID.randomUUID();
+  private Validity validity = new Validity();
+  private long sequence;
+  private long acknowledged;
+  private long confirmedSent;
+  private boolean isUnderWay;
+  private boolean wantsRenewal;
+
+  /** The disk is low: the next batch renews and releases only, so that it passes. */
+  private boolean addsNothing;
+
+  LogChannel(Keeper keeper, LeaseLog log, String group) {
+    this.keeper = keeper;
+    this.log = log;
+    this.group = group;
+    Duration half = keeper.timeToLive.dividedBy(2);
+    Duration own = half.compareTo(SHORTEST_TIMEOUT) > 0 ? half : SHORTEST_TIMEOUT;
+    this.timeout = own.compareTo(keeper.timeout) < 0 ? own : keeper.timeout;
+  }
+
+  @Override
+  public void add(Entry entry) {
+    queue.add(entry);
+    if (queue.size() == 1 && !isUnderWay) {
+      keeper.run(this::send); // after what is waiting for the thread, which may add more
+    }
+  }
+
+  /** Renews the lease if that is due; called while the channel has entries. */
+  void renew(long now) {
+    if (!isUnderWay && keeper.isRenewalDue(confirmedSent, now)) {
+      wantsRenewal = true;
+      send();
+    }
+  }
+
+  private void send() {
+    if (isUnderWay) {
+      return;
+    }
+    List<Entry> entries = new ArrayList<>();
+    List<LeaseStep> steps = new ArrayList<>();
+    List<Entry> ending = new ArrayList<>();
+    take(entries, steps, keeper.isEnding() ? ending : null);
+    boolean ends = keeper.isEnding() && queue.isEmpty() && !(entries.isEmpty() && ending.isEmpty());
+    if (!ends) {
+      queue.addAll(ending);
+      ending.clear();
+    }
+    if (entries.isEmpty() && !ends && !wantsRenewal) {
+      if (addsNothing) {
+        addsNothing = false;
+        send();
+      }
+      return;
+    }
+    LeaseBatch batch =
+        new LeaseBatch(
+            lease,
+            ++sequence,
+            acknowledged,
+            keeper.timeToLive.toMillis(),
+            log.owner(),
+            steps,
+            ends);
+    long sent = System.nanoTime();
+    isUnderWay = true;
+    wantsRenewal = false;
+    addsNothing = false;
+    entries.addAll(ending);
+    CompletableFuture<?> unused =
+        Keeper.caught(() -> log.submit(group, batch, timeout))
+            .whenComplete(
+                (reply, error) -> keeper.run(() -> ended(batch, entries, sent, reply, error)));
+  }
+
+  /*
+   * Moves entries from the queue into a batch. Those that the end of the lease takes out need no
+   * step, and go to ending if that is not null.
+   */
+  private void take(List<Entry> entries, List<LeaseStep> steps, @Nullable List<Entry> ending) {
+    long bytes = 0;
+    for (int left = queue.size(); left > 0; left--) {
+      Entry entry = queue.remove();
+      if (!keeper.has(entry)) {
+        continue;
+      } else if (ending != null && entry.isAttached) {
+        ending.add(entry);
+        continue;
+      }
+      LeaseStep step = entry.isLeaving ? entry.leave() : entry.stay();
+      bytes += bytesOf(step);
+      if (steps.size() == LeaseBatch.MOST_STEPS || (bytes > BATCH_BYTES && !steps.isEmpty())) {
+        queue.addFirst(entry);
+        return;
+      } else if (addsNothing && step.adds()) {
+        queue.add(entry);
+      } else {
+        entries.add(entry);
+        steps.add(keeper.stepOf(entry));
+      }
+    }
+  }
+
+  private static long bytesOf(LeaseStep step) {
+    if (step instanceof LeaseStep.Announce announce) {
+      return (long) announce.key().length + announce.value().length;
+    } else if (step instanceof LeaseStep.Withdraw withdraw) {
+      return (long) withdraw.key().length + withdraw.value().length;
+    } else if (step instanceof LeaseStep.Acquire acquire) {
+      return 3L * (acquire.lock().length() + acquire.holder().length());
+    }
+    return 3L
+        * (step instanceof LeaseStep.Keep keep ? keep.lock() : ((LeaseStep.Release) step).lock())
+            .length();
+  }
+
+  private void ended(
+      LeaseBatch batch,
+      List<Entry> entries,
+      long sent,
+      @Nullable LeaseReply reply,
+      @Nullable Throwable error) {
+    if (reply == null) {
+      failed(batch, entries, Keeper.cause(error));
+    } else {
+      switch (reply.status()) {
+        case APPLIED -> applied(batch, entries, sent, reply);
+        case STALE ->
+            failed(batch, entries, new OutcomeUnknownException("an answer was lost", null));
+        case FULL ->
+            failed(
+                batch,
+                entries,
+                new OverloadedException("the group has as many leases as it can", timeout));
+        case ENDED -> {
+          beginAnew();
+          keeper.entriesOf(this).forEach(entry -> keeper.detached(entry, true));
+          entries.forEach(keeper::again);
+        }
+      }
+    }
+    isUnderWay = false;
+    send();
+  }
+
+  private void failed(LeaseBatch batch, List<Entry> entries, RuntimeException why) {
+    keeper.noteTrouble(why);
+    boolean isForAdding =
+        why instanceof DiskFullException && batch.steps().stream().anyMatch(LeaseStep::adds);
+    addsNothing = isForAdding;
+    wantsRenewal = isForAdding && acknowledged != 0;
+    for (int i = 0; i < entries.size(); i++) {
+      if (isForAdding && (i >= batch.steps().size() || !batch.steps().get(i).adds())) {
+        keeper.again(entries.get(i));
+      } else {
+        keeper.failed(entries.get(i), why);
+      }
+    }
+  }
+
+  private void applied(LeaseBatch batch, List<Entry> entries, long sent, LeaseReply reply) {
+    acknowledged = batch.sequence();
+    confirmedSent = sent;
+    for (StepResult notice : reply.notices()) { // first: this renewal does not cover them
+      Entry entry = keeper.find(notice.entry(), this);
+      if (entry != null && notice.kind() == StepResult.Kind.DETACHED) {
+        keeper.detached(entry, false);
+      }
+    }
+    for (int i = 0; i < reply.results().size(); i++) {
+      StepResult.Kind kind = reply.results().get(i).kind();
+      if (kind == StepResult.Kind.DETACHED || kind == StepResult.Kind.LOST) {
+        entries.get(i).detached(false);
+      }
+    }
+    Validity unused = validity.renewed(sent, keeper.timeToLive, reply.commitTs());
+    for (int i = 0; i < entries.size(); i++) {
+      Entry entry = entries.get(i);
+      if (i < batch.steps().size()) {
+        keeper.answered(entry, batch.steps().get(i), reply.results().get(i), validity, true);
+      } else if (entry.isAttached) {
+        keeper.remove(entry);
+      } else {
+        keeper.again(entry);
+      }
+    }
+    for (StepResult notice : reply.notices()) {
+      Entry entry = keeper.find(notice.entry(), this);
+      if (entry != null && notice.kind() == StepResult.Kind.HELD && !entry.isLeaving) {
+        entry.answered(notice, validity);
+      }
+    }
+    if (batch.ends()) {
+      beginAnew();
+    }
+  }
+
+  /* The id of a lease that has ended is not used again. */
+  private void beginAnew() {
+    lease = UUID.randomUUID();
+    validity = new Validity();
+    acknowledged = 0;
+  }
+}

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.lock;
+
+import io.kvorum.api.Guard;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.TryLaterException;
+import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.LeaseStep;
+import io.kvorum.api.internal.StepResult;
+import io.kvorum.api.internal.StepResult.Kind;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out steps in transactions, where no state machine keeps the lease. Each key gets the
+ * lease's time to live, so each entry is renewed by a step of its own.
+ *
+ * <p>Renewals share a transaction, because they write only keys that no rival writes. Every other
+ * step may conflict, and runs alone.
+ */
+final class TransactionChannel implements Channel {
+
+  private static final int MOST_ALONE = 64;
+  private static final int SHARED_BYTES = 1 << 20;
+
+  private final Keeper keeper;
+  private final ReplicatedKv kv;
+  private final LockTable table;
+  private final Deque<Entry> renewals = new ArrayDeque<>();
+  private final Deque<Entry> others = new ArrayDeque<>();
+  private boolean isRenewing;
+  private int alone;
+
+  TransactionChannel(Keeper keeper, ReplicatedKv kv) {
+    this.keeper = keeper;
+    this.kv = kv;
+    this.table = new LockTable(keeper.timeToLive);
+  }
+
+  @Override
+  public void add(Entry entry) {
+    (isRenewal(entry) ? renewals : others).add(entry);
+    keeper.run(this::send);
+  }
+
+  private static boolean isRenewal(Entry entry) {
+    LeaseStep step = entry.isLeaving ? null : entry.stay();
+    return step instanceof LeaseStep.Keep
+        || (step instanceof LeaseStep.Announce announce && !announce.overwrites());
+  }
+
+  private void send() {
+    List<Entry> shared = new ArrayList<>();
+    long bytes = 0;
+    while (!isRenewing
+        && !renewals.isEmpty()
+        && shared.size() < LeaseBatch.MOST_STEPS
+        && bytes < SHARED_BYTES) {
+      Entry entry = renewals.remove();
+      (isRenewal(entry) ? shared : others).add(entry); // one that was removed is leaving
+      bytes += entry.stay() instanceof LeaseStep.Announce announce ? announce.value().length : 0;
+    }
+    if (!shared.isEmpty()) {
+      isRenewing = true;
+      transact(kv.withTimeout(keeper.timeToLive.dividedBy(4)), shared, () -> isRenewing = false);
+    }
+    while (alone < MOST_ALONE && !others.isEmpty()) {
+      Entry entry = others.remove();
+      if (keeper.has(entry)) {
+        alone++;
+        transact(kv, List.of(entry), () -> alone--);
+      }
+    }
+  }
+
+  private void transact(ReplicatedKv store, List<Entry> entries, Runnable freePlace) {
+    List<LeaseStep> steps = entries.stream().map(keeper::stepOf).toList();
+    AtomicLong begun = new AtomicLong();
+    AtomicLong commitTs = new AtomicLong();
+    CompletableFuture<?> unused =
+        Keeper.caught(
+                () ->
+                    store.transactAsync(
+                        tx -> {
+                          begun.set(System.nanoTime());
+                          tx.onCommit(commit -> commitTs.set(commit.timestamp()));
+                          List<StepResult> results = new ArrayList<>();
+                          for (int i = 0; i < steps.size(); i++) {
+                            results.add(carryOut(tx, steps.get(i), entries.get(i).guard()));
+                          }
+                          return results;
+                        }))
+            .exceptionallyCompose(error -> fenced(store, Keeper.cause(error)))
+            .whenComplete(
+                (results, error) ->
+                    keeper.run(
+                        () -> {
+                          freePlace.run();
+                          if (results == null) {
+                            keeper.noteTrouble(Keeper.cause(error));
+                            entries.forEach(entry -> keeper.failed(entry, Keeper.cause(error)));
+                          } else {
+                            answered(entries, steps, results, begun.get(), commitTs.get());
+                          }
+                          send();
+                        }));
+  }
+
+  /* After this, a commit in doubt is in the store, or never will be. */
+  private static <T> CompletableFuture<T> fenced(ReplicatedKv store, RuntimeException why) {
+    CompletableFuture<?> settled =
+        why instanceof OutcomeUnknownException unknown && unknown.requestId().isPresent()
+            ? Keeper.caught(() -> store.outcomeOfAsync(unknown.requestId().get()))
+            : CompletableFuture.completedFuture(null);
+    return settled.handle(
+        (outcome, error) -> {
+          throw why;
+        });
+  }
+
+  private void answered(
+      List<Entry> entries, List<LeaseStep> steps, List<StepResult> results, long begun, long ts) {
+    Validity validity = new Validity().renewed(begun, keeper.timeToLive, ts);
+    for (int i = 0; i < entries.size(); i++) {
+      StepResult result = results.get(i);
+      if (result.kind() == Kind.HELD) {
+        result = StepResult.held(result.entry(), result.seat(), ts);
+      }
+      keeper.answered(entries.get(i), steps.get(i), result, validity, false);
+    }
+  }
+
+  private StepResult carryOut(Transaction tx, LeaseStep step, @Nullable Guard guard) {
+    if (step instanceof LeaseStep.Acquire acquire) {
+      return table.acquire(tx, acquire);
+    } else if (step instanceof LeaseStep.Keep keep) {
+      return table.keep(tx, keep);
+    } else if (step instanceof LeaseStep.Release release) {
+      table.release(tx, release);
+    } else if (step instanceof LeaseStep.Withdraw withdraw) {
+      if (hasValue(tx, withdraw.key(), withdraw.value()) && stands(guard, tx)) {
+        tx.delete(withdraw.key());
+      }
+    } else if (step instanceof LeaseStep.Announce announce) {
+      if (announce.overwrites() && guard != null) {
+        guard.check(tx); // its exception is for the caller
+      } else if (!announce.overwrites() && !(isOwn(tx, announce) && stands(guard, tx))) {
+        return StepResult.of(step.entry(), Kind.LOST);
+      }
+      tx.put(announce.key(), announce.value(), keeper.timeToLive);
+    }
+    return StepResult.of(step.entry(), Kind.DONE);
+  }
+
+  private static boolean isOwn(Transaction tx, LeaseStep.Announce step) {
+    try {
+      byte[] found = tx.get(step.key());
+      return found == null || Arrays.equals(found, step.value());
+    } catch (LargeValueException e) {
+      return false;
+    }
+  }
+
+  private static boolean hasValue(Transaction tx, byte[] key, byte[] value) {
+    try {
+      return Arrays.equals(tx.get(key), value);
+    } catch (LargeValueException e) {
+      return false;
+    }
+  }
+
+  /* The transaction may be shared, so only trouble of the store ends it. */
+  private static boolean stands(@Nullable Guard guard, Transaction tx) {
+    try {
+      if (guard != null) {
+        guard.check(tx);
+      }
+      return true;
+    } catch (TryLaterException | ReadTimestampCompactedException | StoreFailedException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      return false;
+    }
+  }
+}

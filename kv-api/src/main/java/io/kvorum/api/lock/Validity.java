@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.lock;
+
+import java.time.Duration;
+
+/**
+ * Until when some entries are certainly in the store, by this process's monotonic clock. That is
+ * three quarters of the time to live after the last confirmed renewal was sent; the last quarter
+ * covers what the clocks of the group may differ. Written by the lease's thread, read by any.
+ */
+final class Validity {
+
+  private volatile long until;
+  private volatile long commitTs;
+
+  /** One that is over. */
+  Validity() {
+    this.until = System.nanoTime();
+  }
+
+  /**
+   * @param sent {@code System.nanoTime()} before the renewal
+   */
+  Validity renewed(long sent, Duration timeToLive, long renewalTs) {
+    until = sent + timeToLive.toNanos() / 4 * 3;
+    commitTs = renewalTs;
+    return this;
+  }
+
+  boolean lasts() {
+    return until - System.nanoTime() > 0;
+  }
+
+  /** Of the last renewal, whose answer told all that had happened to the entries. */
+  long commitTs() {
+    return commitTs;
+  }
+
+  /** A copy that later renewals do not extend. */
+  Validity frozen() {
+    Validity copy = new Validity();
+    copy.until = until;
+    copy.commitTs = commitTs;
+    return copy;
+  }
+}

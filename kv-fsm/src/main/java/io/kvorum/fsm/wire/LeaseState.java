@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.fsm.wire;
+
+import io.kvorum.api.internal.StepResult;
+import io.kvorum.fsm.wire.WireProto.LeaseRecordProto;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+
+/**
+ * What is kept of a lease, besides its keys.
+ *
+ * @param owner as in its first request
+ * @param expireAt 0 once it has ended
+ * @param dueTs when it is looked at next
+ * @param sequence of its last request
+ * @param keys how many it has
+ */
+public record LeaseState(
+    long timeToLiveMillis,
+    String owner,
+    long expireAt,
+    long dueTs,
+    long sequence,
+    int keys,
+    List<Notice> notices) {
+
+  /**
+   * A change of an entry that its owner may not know yet.
+   *
+   * @param sequence the first request whose reply tells it
+   */
+  public record Notice(StepResult state, long sequence) {}
+
+  /** The bytes of a state. */
+  public byte[] encode() {
+    LeaseRecordProto.Builder proto =
+        LeaseRecordProto.newBuilder()
+            .setTimeToLiveMillis(timeToLiveMillis)
+            .setOwner(owner)
+            .setExpireAt(expireAt)
+            .setDueTs(dueTs)
+            .setSequence(sequence)
+            .setKeys(keys);
+    for (Notice notice : notices) {
+      proto.addNotices(LeaseWire.toProto(notice.state())).addNoticeSequences(notice.sequence());
+    }
+    return proto.build().toByteArray();
+  }
+
+  /**
+   * Decodes a state.
+   *
+   * @throws MalformedCommandException if the bytes are none
+   */
+  public static LeaseState decode(byte[] bytes) {
+    LeaseRecordProto proto;
+    try {
+      proto = LeaseRecordProto.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      throw new MalformedCommandException(
+          "these " + bytes.length + " bytes are no lease: " + e.getMessage(), e);
+    }
+    if (proto.getNoticesCount() != proto.getNoticeSequencesCount()) {
+      throw new MalformedCommandException("a lease with notices that lack a sequence", null);
+    }
+    List<Notice> notices = new ArrayList<>(proto.getNoticesCount());
+    for (int i = 0; i < proto.getNoticesCount(); i++) {
+      notices.add(new Notice(LeaseWire.toResult(proto.getNotices(i)), proto.getNoticeSequences(i)));
+    }
+    return new LeaseState(
+        proto.getTimeToLiveMillis(),
+        proto.getOwner(),
+        proto.getExpireAt(),
+        proto.getDueTs(),
+        proto.getSequence(),
+        proto.getKeys(),
+        notices);
+  }
+}
