@@ -54,7 +54,7 @@ public final class LockKeys {
    * The value of a seat.
    *
    * @param owner the id of the claim that holds it
-   * @param holder the candidate of an election; empty for other locks
+   * @param holder the candidate of an election; for other locks the node, or empty
    * @param queueFrom no ticket of the lock is older; a scan of the queue skips the deleted ones so
    */
   public record Seat(UUID owner, String holder, long queueFrom) {

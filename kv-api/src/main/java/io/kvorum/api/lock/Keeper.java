@@ -103,6 +103,11 @@ final class Keeper {
     return new UUID(firstId.getMostSignificantBits(), low);
   }
 
+  /** What an operator sees as the holder of a lock: the node, if it is known. */
+  String owner() {
+    return log == null ? "" : log.owner();
+  }
+
   /** See {@link LeaseLog#checkCall}. */
   void checkCall(String call, byte[] key, byte[] value) {
     if (log != null) {

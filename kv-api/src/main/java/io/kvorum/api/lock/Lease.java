@@ -106,7 +106,7 @@ public final class Lease implements AutoCloseable {
    * @throws UnavailableException if the store was not reached in time
    */
   public HeldLock lock(String name, Duration wait) {
-    return take(name, 1, "", wait);
+    return take(name, 1, keeper.owner(), wait);
   }
 
   /** Takes a lock if it is free now; null if it is not. */
@@ -116,7 +116,7 @@ public final class Lease implements AutoCloseable {
 
   /** See {@link #lock}. Cancel the future to give up. */
   public CompletableFuture<HeldLock> lockAsync(String name, Duration wait) {
-    return claim(name, 1, "", wait, CALLBACKS);
+    return claim(name, 1, keeper.owner(), wait, CALLBACKS);
   }
 
   /**
@@ -127,13 +127,13 @@ public final class Lease implements AutoCloseable {
    * @throws InvalidArgumentException if the name is in use with another number
    */
   public HeldLock permit(String semaphore, int permits, Duration wait) {
-    return take(semaphore, permits, "", wait);
+    return take(semaphore, permits, keeper.owner(), wait);
   }
 
   /** Takes a permit if one is free now; null if none is. See {@link #permit}. */
   public @Nullable HeldLock tryPermit(String semaphore, int permits) {
     try {
-      return take(semaphore, permits, "", Duration.ZERO);
+      return take(semaphore, permits, keeper.owner(), Duration.ZERO);
     } catch (LockBusyException e) {
       return null;
     }

@@ -27,14 +27,24 @@ class LockHandoverTest {
   @TempDir Path folder;
 
   private LockHandovers.Verdict run(int handovers, int locks, LockHandovers.Flaw flaw) {
+    return run(handovers, locks, flaw, 0);
+  }
+
+  private LockHandovers.Verdict run(
+      int handovers, int locks, LockHandovers.Flaw flaw, int byTransactions) {
     try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
-      return new LockHandovers(cluster, locks, flaw).run(handovers);
+      return new LockHandovers(cluster, locks, flaw).run(handovers, byTransactions);
     }
   }
 
   @Test
   void noWriteComesAfterThoseOfTheNextHolder() {
     check(run(100, 4, LockHandovers.Flaw.NONE));
+  }
+
+  @Test
+  void norWhenHalfOfTheHoldersUseTransactions() {
+    check(run(100, 4, LockHandovers.Flaw.NONE, 6));
   }
 
   @Test

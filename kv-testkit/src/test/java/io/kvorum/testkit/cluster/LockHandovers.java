@@ -80,7 +80,10 @@ final class LockHandovers {
     this.flaw = flaw;
   }
 
-  Verdict run(int wanted) {
+  /**
+   * @param byTransactions how many of the processes take locks as release 0.2 does
+   */
+  Verdict run(int wanted, int byTransactions) {
     ReplicatedKv kv = cluster.awaitKv();
     kv.watch(KeyRange.prefix(PREFIX.getBytes(StandardCharsets.UTF_8)), kv.readTimestamp())
         .subscribe(judge);
@@ -91,7 +94,9 @@ final class LockHandovers {
       for (int i = 0; i < locks * HOLDERS_PER_LOCK; i++) {
         ReplicatedKv own = replicas.get(i % replicas.size()).kv();
         Random random = new Random(i);
-        processes.add(CompletableFuture.runAsync(() -> process(own, random, wanted), threads));
+        boolean hasLog = i >= byTransactions;
+        processes.add(
+            CompletableFuture.runAsync(() -> process(own, hasLog, random, wanted), threads));
       }
       processes.forEach(CompletableFuture::join);
     } finally {
@@ -111,10 +116,10 @@ final class LockHandovers {
     return handovers.get() >= wanted || (flaw != Flaw.NONE && (judge.isLate || isHeldTwice));
   }
 
-  private void process(ReplicatedKv kv, Random random, int wanted) {
+  private void process(ReplicatedKv kv, boolean hasLog, Random random, int wanted) {
     while (!isOver(wanted)) {
       Pauses pauses = new Pauses(kv, flaw == Flaw.ENDS_LATE ? 4 : 1);
-      try (Lease lease = Lease.open(pauses.kv(), LIFE)) {
+      try (Lease lease = Lease.open(pauses.kv(hasLog), LIFE)) {
         boolean lives = true;
         while (lives && !isOver(wanted)) {
           lives = hold(kv, lease, pauses, random);

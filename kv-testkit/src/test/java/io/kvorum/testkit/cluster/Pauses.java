@@ -4,10 +4,13 @@ package io.kvorum.testkit.cluster;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.LeaseLog;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +29,7 @@ final class Pauses {
   private boolean isCut;
 
   /**
-   * @param shorterLives by what each time to live is divided that a transaction writes; 1 for none
+   * @param shorterLives by what each time to live is divided that the store is told; 1 for none
    */
   Pauses(ReplicatedKv kv, int shorterLives) {
     this.kv = kv;
@@ -57,26 +60,40 @@ final class Pauses {
         : running;
   }
 
-  ReplicatedKv kv() {
-    return view(kv);
+  /**
+   * @param hasLog false: a lease finds no state machine, and uses transactions
+   */
+  ReplicatedKv kv(boolean hasLog) {
+    return hasLog ? (ReplicatedKv) view(kv, ReplicatedKv.class, LeaseLog.Source.class) : view(kv);
   }
 
-  private ReplicatedKv view(ReplicatedKv store) {
-    return (ReplicatedKv)
-        Proxy.newProxyInstance(
-            ReplicatedKv.class.getClassLoader(),
-            new Class<?>[] {ReplicatedKv.class},
-            (proxy, method, arguments) -> call(store, method, arguments));
+  private ReplicatedKv view(Object store) {
+    return (ReplicatedKv) view(store, ReplicatedKv.class);
+  }
+
+  private Object view(Object target, Class<?>... types) {
+    return Proxy.newProxyInstance(
+        ReplicatedKv.class.getClassLoader(),
+        types,
+        (proxy, method, arguments) -> call(target, method, arguments));
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the caller of the proxy gets it
   private @Nullable Object call(
-      ReplicatedKv store, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
+      Object store, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
     if (method.getName().equals("withTimeout")) {
       return view((ReplicatedKv) invoke(store, method, arguments));
     }
     if (method.getName().startsWith("transact") && arguments != null) {
       arguments = new Object[] {shortened(arguments[0])};
+    }
+    if (method.getName().equals("leaseLog")) {
+      return view(invoke(store, method, arguments), LeaseLog.class);
+    }
+    if (store instanceof LeaseLog && arguments != null && method.getName().equals("submit")) {
+      arguments[1] = shortened((LeaseBatch) Objects.requireNonNull(arguments[1]));
+    } else if (store instanceof LeaseLog || method.getName().equals("watch")) {
+      return invoke(store, method, arguments); // these never wait
     }
     @Nullable Object[] given = arguments;
     if (CompletableFuture.class.isAssignableFrom(method.getReturnType())) {
@@ -87,7 +104,7 @@ final class Pauses {
   }
 
   private static CompletableFuture<Object> future(
-      ReplicatedKv store, Method method, @Nullable Object @Nullable [] arguments) {
+      Object store, Method method, @Nullable Object @Nullable [] arguments) {
     try {
       @SuppressWarnings("unchecked") // of the method's type
       CompletableFuture<Object> future =
@@ -105,6 +122,17 @@ final class Pauses {
     } catch (InvocationTargetException e) {
       throw e.getCause();
     }
+  }
+
+  private LeaseBatch shortened(LeaseBatch batch) {
+    return new LeaseBatch(
+        batch.lease(),
+        batch.sequence(),
+        batch.acknowledged(),
+        batch.timeToLiveMillis() / shorterLives,
+        batch.owner(),
+        batch.steps(),
+        batch.ends());
   }
 
   @SuppressWarnings("unchecked") // the body of a transaction

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.contract;
+
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.testkit.LocalCluster;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Locks keep their promises on a store that offers only transactions, and when such leases meet
+ * those of the state machine, as they do in an upgrade.
+ */
+@Timeout(180)
+class LocksByTransactionsTest {
+
+  @TempDir static Path folder;
+
+  private static LocalCluster cluster;
+
+  @BeforeAll
+  static void start() {
+    cluster = LocalCluster.start(folder, 1);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @TestFactory
+  Stream<DynamicTest> promises() {
+    ReplicatedKv log = cluster.awaitKv();
+    ReplicatedKv plain = decorated(log);
+    return Stream.of(
+            Map.entry("transactions", List.of(plain)),
+            Map.entry("transactions, then the log", List.of(plain, log)),
+            Map.entry("the log, then transactions", List.of(log, plain)))
+        .flatMap(
+            stores ->
+                LockPromises.all().stream()
+                    .filter(promise -> stores.getValue().size() == 1 || !isOfOrder(promise))
+                    .map(
+                        promise -> {
+                          String name = stores.getKey() + ": " + promise.words();
+                          return dynamicTest(
+                              name, () -> promise.check(stores.getValue(), name + "/"));
+                        }));
+  }
+
+  /* As a user's own implementation of the interface. */
+  private static ReplicatedKv decorated(ReplicatedKv kv) {
+    InvocationHandler forward =
+        (proxy, method, arguments) -> {
+          try {
+            return method.invoke(kv, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    Class<?>[] types = {ReplicatedKv.class};
+    return (ReplicatedKv) Proxy.newProxyInstance(types[0].getClassLoader(), types, forward);
+  }
+
+  /* The log serves its own claims first. */
+  private static boolean isOfOrder(KvPromise promise) {
+    return promise.words().contains("waited longest");
+  }
+}
