@@ -11,6 +11,7 @@ import io.kvorum.api.KvMap;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.lock.Announcement;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.LocalCluster;
@@ -115,6 +116,17 @@ class LocksGuideTest {
     // javadoc ends
     assertThat(kv.get(key)).isEqualTo(value);
     assertThatThrownBy(() -> process.lock("accounts/7", LIFE)).hasMessageContaining("closed");
+  }
+
+  @Test
+  void announcements() {
+    KvMap<String, String> services = kv.map("states/", Codec.utf8(), Codec.utf8());
+    // javadoc: Announcement
+    try (Announcement<String> state = lease.register(services, "orders-1", "starting")) {
+      state.update("up");
+    }
+    // javadoc ends
+    assertThat(services.size()).isZero();
   }
 
   @Test

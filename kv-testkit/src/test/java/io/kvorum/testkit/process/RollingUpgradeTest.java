@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.fsm.interpret.FeatureLevel;
@@ -22,6 +23,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -166,5 +168,45 @@ final class RollingUpgradeTest {
         .as("there is no way back")
         .isInstanceOf(ReplicaProcessException.class)
         .hasMessageContaining(refusal);
+  }
+
+  private long lock(String id, String call) {
+    return Long.parseLong(replica(id).ask("LOCK " + call, PATIENCE));
+  }
+
+  /* The lock goes to a process that waits, and not before its holder has released it. */
+  private long handOver(String from, String to, long token) {
+    assertThat(lock(to, "claim")).isZero();
+    ProcessKv kv = new ProcessKv(replica(to), PATIENCE);
+    KeyRange queue = KeyRange.prefix("kvorum.lock/queue/".getBytes(UTF_8));
+    await().atMost(PATIENCE).until(() -> !kv.scan(queue, 1, ReadOptions.linearizable()).isEmpty());
+    assertThat(lock(to, "look")).isZero();
+    assertThat(lock(from, "look")).isEqualTo(token);
+    assertThat(lock(from, "release")).isZero();
+    return await().atMost(PATIENCE).until(() -> lock(to, "look"), next -> next > token);
+  }
+
+  @Test
+  void aLockHasOneHolderAndRisingTokensThroughAnUpgrade() {
+    assumeFalse(RELEASED.isEmpty(), "-Dkvorum.released names no folder with released jars");
+    release = "0.2.0";
+    IDS.forEach(id -> begin(id, true));
+    replicas.values().forEach(ReplicaProcess::awaitReady);
+    await().atMost(PATIENCE).until(() -> level("n2") == 2);
+    long unused = lock("n2", "claim");
+    long token = await().atMost(PATIENCE).until(() -> lock("n2", "look"), held -> held > 0);
+    replica("n1").close();
+    start("n1", false);
+    token = handOver("n2", "n1", token); // from an old holder to a new one
+    token = handOver("n1", "n3", token); // and back
+    token = handOver("n3", "n1", token);
+
+    for (String id : List.of("n2", "n3")) {
+      replica(id).close();
+      start(id, false);
+    }
+    await().atMost(PATIENCE).until(() -> level("n2") == FeatureLevel.NEWEST);
+    token = handOver("n1", "n2", token); // it was taken in a transaction, and the log has it now
+    assertThat(handOver("n2", "n3", token)).isGreaterThan(token);
   }
 }

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /**
  * A replica with short checkpoints: {@code id group dir}. It runs on the released versions too; 0.1
- * does not know LEVEL.
+ * does not know LEVEL and LOCK.
  */
 public final class UpgradedReplica {
 
@@ -28,7 +28,8 @@ public final class UpgradedReplica {
         Map.of(
             "CHECKPOINT", (node, nothing) -> "" + node.checkpoint(PATIENCE).index(),
             "FIRST-INDEX", (node, nothing) -> "" + node.logBacklog().firstIndex(),
-            "LEVEL", (node, nothing) -> "" + node.featureLevel());
+            "LEVEL", (node, nothing) -> "" + node.featureLevel(),
+            "LOCK", (node, call) -> LockCalls.answer(node, call));
     System.exit(ReplicaConversation.run(builder::start, more));
   }
 }

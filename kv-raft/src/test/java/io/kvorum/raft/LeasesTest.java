@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.LockBusyException;
+import io.kvorum.api.LockLostException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.LeaseReply;
+import io.kvorum.api.internal.LeaseStep;
+import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.lock.Announcement;
+import io.kvorum.api.lock.HeldLock;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.fsm.interpret.LogTime;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the Javadoc of leases promises, on one replica. */
+@Timeout(300)
+class LeasesTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(120);
+
+  @TempDir Path folder;
+  private KvNode node;
+  private ReplicatedKv kv;
+  private KvMap<String, String> services;
+  private Lease lease;
+
+  @BeforeEach
+  void start() {
+    node = KvNode.open(folder.resolve("node"));
+    await().atMost(PATIENCE).until(() -> node.featureLevel() >= 3);
+    kv = node.kv().withTimeout(PATIENCE);
+    services = kv.map("services/", Codec.utf8(), Codec.utf8());
+    lease = Lease.open(kv, Lease.LONGEST);
+  }
+
+  @AfterEach
+  void stop() {
+    lease.close();
+    node.close();
+  }
+
+  @Test
+  void aFullLeaseRefusesMoreAndEndsInOneCommit() throws InterruptedException {
+    List<CompletableFuture<HeldLock>> locks = new ArrayList<>();
+    for (int i = 1; i < Lease.MOST_ENTRIES; i++) {
+      locks.add(lease.lockAsync("order/" + i, Duration.ZERO));
+    }
+    lease.announce(services, "a", "up");
+    locks.forEach(CompletableFuture::join);
+    assertThatThrownBy(() -> lease.tryLock("more")).isInstanceOf(OverloadedException.class);
+    Watched watched = Watched.of(kv, KeyRange.all(), kv.readTimestamp());
+    lease.close();
+    assertThat(kv.scan(KeyRange.all(), 1, ReadOptions.at((Long) watched.next()))).isEmpty();
+    watched.cancel();
+  }
+
+  @Test
+  void aBusyLockIsToldFromAnOutage() {
+    HeldLock unused = lease.permit("pool", 2, Duration.ZERO);
+    assertThat(lease.tryPermit("pool", 2)).isNotNull();
+    assertThat(lease.tryPermit("pool", 2)).isNull();
+    assertThatThrownBy(() -> lease.permit("pool", 2, Duration.ofMillis(20)))
+        .isInstanceOf(LockBusyException.class);
+    assertThat(kv.scan(LockKeys.ALL, 9)).as("its ticket is gone").hasSize(2);
+
+    CompletableFuture<HeldLock> first = lease.lockAsync("job", PATIENCE);
+    CompletableFuture<HeldLock> waiting = lease.lockAsync("job", Duration.ofDays(1));
+    assertThat(first.join().isHeld()).isTrue();
+    node.close();
+    assertThatThrownBy(waiting::join).cause().isExactlyInstanceOf(UnavailableException.class);
+  }
+
+  @Test
+  void badCallsAreRefusedAndLeaveNothing() {
+    HeldLock unused = lease.lock("x", PATIENCE);
+    assertThatThrownBy(() -> lease.permit("x", 2, PATIENCE))
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContaining("in use with 1 permits");
+    assertThatThrownBy(() -> lease.tryLock("x".repeat(70_000)))
+        .isInstanceOf(InvalidArgumentException.class);
+    assertThatThrownBy(() -> lease.announce(services, "a", "x".repeat(17 << 20)))
+        .isInstanceOf(InvalidArgumentException.class);
+    assertThatThrownBy(() -> kv.transact(tx -> lease.tryLock("y")))
+        .isInstanceOf(IllegalStateException.class);
+    assertThat(kv.scan(KeyRange.all(), 9)).hasSize(1);
+  }
+
+  @Test
+  void anAnnouncementIsUpdatedWithoutAGapAndWithdrawn() throws InterruptedException {
+    Watched watched = Watched.of(kv, KeyRange.all(), kv.readTimestamp());
+    Announcement<String> replaced = lease.register(services, "a", "old");
+    Announcement<String> state = lease.register(services, "a", "up");
+    replaced.close();
+    state.update("draining");
+    assertThat(services.get("a")).isEqualTo("draining");
+    state.close();
+    assertThat(services.get("a")).isNull();
+    assertThatThrownBy(() -> state.update("up")).isInstanceOf(IllegalStateException.class);
+
+    byte[] key = Codec.utf8().encode("services/a");
+    for (String value : List.of("old", "up", "draining")) {
+      assertThat(kv.get(key, ReadOptions.at((Long) watched.next())))
+          .isEqualTo(Codec.utf8().encode(value));
+    }
+    watched.cancel();
+  }
+
+  @Test
+  void aSuccessorKeepsItsAnnouncementWhenThePredecessorCloses() {
+    try (Lease predecessor = Lease.open(kv, Lease.LONGEST)) {
+      predecessor.announce(services, "a", "up");
+      lease.announce(services, "a", "up");
+    }
+    assertThat(services.get("a")).isEqualTo("up");
+  }
+
+  @Test
+  void aForcedReleaseFencesAtOnceAndIsToldAndCounted() {
+    try (Lease holder = Lease.open(kv, Duration.ofSeconds(9))) {
+      HeldLock lock = holder.lock("job", PATIENCE);
+      CompletableFuture<Boolean> told = new CompletableFuture<>();
+      lock.onLost(() -> told.complete(true));
+      CompletableFuture<HeldLock> next = lease.lockAsync("job", PATIENCE);
+      var unused = kv.delete(new LockKeys.SeatKey("job", 0).encode());
+      assertThatThrownBy(() -> services.guardedBy(lock).put("a", "late"))
+          .isInstanceOf(LockLostException.class);
+      assertThat(next.join().token()).isGreaterThan(lock.token());
+      assertThat(told.join()).isTrue();
+      await().atMost(PATIENCE).until(() -> node.lostLeases().get("revoked") == 1);
+    }
+  }
+
+  @Test
+  void aLeaseThatIsNotRenewedExpiresAndIsCounted() {
+    LeaseLog log = ((LeaseLog.Source) kv).leaseLog();
+    UUID id = UUID.randomUUID();
+    List<LeaseStep> steps = List.of(new LeaseStep.Acquire(id, "job", 1, "", false, 0));
+    LeaseReply dead =
+        log.submit("", new LeaseBatch(id, 1, 0, 1_000, "n9", steps, false), PATIENCE).join();
+    assertThat(lease.lock("job", PATIENCE).token())
+        .isGreaterThanOrEqualTo(LogTime.after(dead.commitTs(), 1_000));
+    await().atMost(PATIENCE).until(() -> node.lostLeases().get("expired") == 1);
+  }
+
+  @Test
+  void renewalsAndReleasesPassTheDiskReserve() {
+    AtomicLong free = new AtomicLong(1L << 30);
+    NodeBuilder builder = new NodeBuilder().freeBytes(free::get);
+    try (KvNode low = builder.dataDir(folder.resolve("low")).diskReserve(1L << 29).start();
+        Lease own = Lease.open(low.kv().withTimeout(PATIENCE), Duration.ofSeconds(9))) {
+      await().atMost(PATIENCE).until(() -> low.featureLevel() >= 3);
+      HeldLock kept = own.lock("kept", PATIENCE);
+      HeldLock released = own.lock("released", PATIENCE);
+      free.set(1L << 28);
+      await().atMost(PATIENCE).until(low::isDiskLow);
+
+      assertThatThrownBy(() -> own.lock("new", PATIENCE)).isInstanceOf(DiskFullException.class);
+      released.close();
+      assertThat(low.kv().scan(LockKeys.ALL, 9)).hasSize(1);
+      long afterRelease = low.appliedPosition().index();
+      await("a renewal").atMost(PATIENCE).until(() -> low.appliedPosition().index() > afterRelease);
+      assertThat(kept.isHeld()).isTrue();
+    }
+  }
+}
