@@ -25,6 +25,7 @@ import io.kvorum.cli.member.MembersCommand;
 import io.kvorum.cli.member.RemoveCommand;
 import io.kvorum.cli.member.ReplaceCommand;
 import io.kvorum.cli.recover.RecoverCommand;
+import io.kvorum.cli.replica.ForwardingHandler;
 import io.kvorum.cli.replica.ReplicaCommand;
 import io.kvorum.cli.shell.ShellCommand;
 import io.kvorum.cli.text.OutputFailedException;
@@ -34,11 +35,15 @@ import io.kvorum.cli.transfer.ExportCommand;
 import io.kvorum.cli.transfer.ImportCommand;
 import io.kvorum.testkit.process.ReplicaProcessException;
 import java.io.PrintWriter;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.RunLast;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
@@ -87,6 +92,7 @@ public final class Kv implements Runnable {
 
   /** Runs the command and ends the JVM with its exit code. */
   public static void main(String[] arguments) {
+    ForwardingHandler.install();
     StandardOutput out = new StandardOutput();
     CommandLine commandLine =
         commandLine()
@@ -101,8 +107,10 @@ public final class Kv implements Runnable {
     return new CommandLine(new Kv())
         .registerConverter(SyncMode.class, Kv::syncMode)
         .setExpandAtFiles(false) // keys and values may begin with @
+        .setPosixClusteredShortOptionsAllowed(false) // or -Verbose would be -V and more
+        .setExecutionStrategy(Kv::execute)
         .setCaseInsensitiveEnumValuesAllowed(true)
-        .setParameterExceptionHandler((e, arguments) -> badOption(e))
+        .setParameterExceptionHandler(Kv::badOption)
         .setExecutionExceptionHandler((e, commandLine, parsed) -> failed(e, commandLine.getErr()));
   }
 
@@ -126,10 +134,40 @@ public final class Kv implements Runnable {
     return spec;
   }
 
-  private static int badOption(ParameterException e) {
-    String name = e.getCommandLine().getCommandSpec().qualifiedName();
-    say(e.getCommandLine().getErr(), e.getMessage() + " (see " + name + " --help)");
+  /* A key or value like -h must not turn a write into help, and end with 0. */
+  private static int execute(ParseResult parsed) {
+    ParseResult command = parsed.subcommand();
+    if (command != null
+        && takesData(command.commandSpec())
+        && !command.matchedPositionals().isEmpty()
+        && (command.isUsageHelpRequested() || command.isVersionHelpRequested())
+        && !parsed.originalArgs().contains("--help")) {
+      throw new ParameterException(command.commandSpec().commandLine(), "nothing was done");
+    }
+    return new RunLast().execute(parsed);
+  }
+
+  private static boolean takesData(CommandSpec command) {
+    Object own = command.userObject();
+    return own instanceof PutCommand || own instanceof DeleteCommand || own instanceof GetCommand;
+  }
+
+  private static int badOption(ParameterException e, String[] arguments) {
+    CommandSpec command = e.getCommandLine().getCommandSpec();
+    String hint =
+        takesData(command) && Stream.of(arguments).anyMatch(each -> mayBeData(each, command))
+            ? "; a key or value that begins with - must come after --"
+            : "";
+    say(
+        e.getCommandLine().getErr(),
+        e.getMessage() + hint + " (see " + command.qualifiedName() + " --help)");
     return BAD_INPUT;
+  }
+
+  private static boolean mayBeData(String argument, CommandSpec command) {
+    OptionSpec option = command.optionsMap().get(argument.split("=", 2)[0]);
+    return argument.startsWith("-")
+        && (option == null || option.usageHelp() || option.versionHelp());
   }
 
   private static int failed(OutputFailedException e, PrintWriter err) {

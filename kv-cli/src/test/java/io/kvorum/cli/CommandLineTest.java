@@ -40,6 +40,10 @@ final class CommandLineTest {
         "chaos --seed x            | x",
         "chaos --calls 0           | --calls is 0",
         "chaos --faults kill,rust  | \"rust\" is no fault, accepted are kill, kill-all,",
+        "put k -Verbose            | must come after --",
+        "put k -V                  | must come after --",
+        "put k -h                  | must come after --",
+        "delete k -hello           | must come after --",
         "demo --file               | --file",
         "demo --file no/such/file  | there is no file no/such/file",
       })

@@ -44,6 +44,27 @@ final class ShellTest {
   }
 
   @Test
+  void a_script_with_a_failed_line_fails() throws Exception {
+    Run run =
+        shell(
+            """
+            put json "{\\"a\\":\\"b\\"}"
+            put open "unclosed value
+            # a comment
+            put two words here
+            help get
+            put\tlast 'a\tb'
+            scan --from b
+            """);
+    assertThat(run.code()).isEqualTo(2);
+    assertThat(run.err().lines().filter(line -> line.endsWith("has failed")))
+        .containsExactly("kv: line 1 has failed", "kv: line 2 has failed", "kv: line 4 has failed");
+    assertThat(run.err()).contains("a backslash escapes no quote", "the quote \" is not closed");
+    assertThat(run.out()).contains("Prints the value of a key", "kv> last\ta\\tb");
+    assertThat(run.out().lines().filter(line -> line.contains("committed"))).hasSize(1);
+  }
+
+  @Test
   void each_command_counts_anew() throws Exception {
     String export = "export --json " + folder;
     Run run = shell(export + "/a.jsonl\n" + export + "/b.jsonl\n");

@@ -11,6 +11,7 @@ import io.kvorum.raft.KvNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -49,7 +50,7 @@ class TransferTest {
         Commit unused = node.kv().put(entry.key(), entry.value());
       }
     }
-    for (String name : List.of("all.csv", "all.jsonl")) {
+    for (String name : List.of("all.csv", "all.tsv", "all.jsonl")) {
       Path file = folder.resolve(name);
       Run export = run("export", "--dir", data, file);
       assertThat(export.code()).as(export.err()).isZero();
@@ -107,7 +108,7 @@ class TransferTest {
   }
 
   @Test
-  void aValueThatIsTooLongEndsAnImportWithOneSentence() throws IOException {
+  void aValueThatIsTooLongIsRefusedBeforeTheFirstWrite() throws Exception {
     Path data = copy(folder.resolve("data"));
     String tooLong = "x".repeat((16 << 20) + 1);
     StringBuilder lines = new StringBuilder("key,value\n");
@@ -116,10 +117,48 @@ class TransferTest {
     }
     Path file = Files.writeString(folder.resolve("all.csv"), lines + "long," + tooLong + "\n");
     Run imported = run("import", "--dir", data, file);
-    assertThat(imported.code()).isEqualTo(1);
+    assertThat(imported.code()).isEqualTo(2);
     assertThat(imported.err()).startsWith("kv: ").hasLineCount(1);
-    assertThat(imported.err()).contains("(1000 entries before it were written)");
-    assertThat(run("get", "--dir", data, "999").out().strip()).isEqualTo("1");
+    assertThat(imported.err()).contains("line 1002: the value has 16777217 bytes");
+    assertThat(content(data)).isEmpty();
+
+    Run piped =
+        Run.alone(
+            folder,
+            "key,value\n" + "a,1\n".repeat(5_000) + "b\n",
+            "import",
+            "--dir",
+            data.toString(),
+            "-");
+    assertThat(piped.code()).isEqualTo(2);
+    assertThat(piped.err()).contains("standard input, line 5002: there is no value");
+    assertThat(content(data)).isEmpty();
+  }
+
+  @Test
+  void anEndlessCellOrTextNeedsLittleMemory() throws Exception {
+    String data = copy(folder.resolve("data")).toString();
+    for (String start : List.of("key,value\na,\"", "\n{\"key\":\"a\",\"value\":\"")) {
+      Path file = Files.writeString(folder.resolve("endless"), start);
+      String piece = "x".repeat(1 << 20);
+      for (int i = 0; i < 150; i++) { // read as a whole, it would not fit the heap of the process
+        Files.writeString(file, piece, StandardOpenOption.APPEND);
+      }
+      Run run = Run.alone(folder, "", "import", "--dir", data, file.toString());
+      assertThat(run.err()).contains(", line 2: ", "a value may have 16777216 bytes");
+      assertThat(run.code()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void theLongestValueFitsBehindAFullCommit() throws IOException {
+    Path data = copy(folder.resolve("data"));
+    StringBuilder lines = new StringBuilder("key,value\n");
+    for (int i = 0; i < 999; i++) {
+      lines.append(1_000 + i).append(',').append("v".repeat(1_045)).append('\n');
+    }
+    Path file = Files.writeString(folder.resolve("all.csv"), lines + "z," + "x".repeat(16 << 20));
+    assertThat(run("import", "--dir", data, file).err()).contains("imported 1000 entries");
   }
 
   private static Run run(Object... arguments) {

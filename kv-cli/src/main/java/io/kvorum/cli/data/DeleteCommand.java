@@ -3,7 +3,6 @@ package io.kvorum.cli.data;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.cli.text.Terminal;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -34,11 +33,10 @@ public final class DeleteCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    List<Mutation> deletes = new ArrayList<>();
-    for (String key : keys) {
-      deletes.add(Mutation.delete(forms.key(key)));
-    }
+    keys.forEach(forms::checkKey);
     try (KeySpace from = keySpace.toWrite()) {
+      List<Mutation> deletes =
+          keys.stream().map(key -> Mutation.delete(forms.key(key, from))).toList();
       Terminal.of(spec).print(Written.of(from, deletes, json));
     }
     return 0;

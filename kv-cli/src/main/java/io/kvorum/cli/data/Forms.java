@@ -4,7 +4,11 @@ package io.kvorum.cli.data;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.Shown;
+import io.kvorum.cli.text.Terminal;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** Says how keys and values are written, in arguments and in results. */
 public final class Forms {
@@ -18,6 +22,14 @@ public final class Forms {
   @Option(names = "--values", paramLabel = "FORM", description = "how values are written, likewise")
   private ByteForm values = ByteForm.TEXT;
 
+  @Option(
+      names = "--escaped",
+      description = "read escapes such as \\n and \\xff in text arguments, as kv prints them")
+  private boolean escaped;
+
+  @Spec(Spec.Target.MIXEE)
+  private @Nullable CommandSpec command;
+
   public ByteForm keys() {
     return keys;
   }
@@ -26,16 +38,64 @@ public final class Forms {
     return values;
   }
 
-  /** The key that an argument stands for. */
+  /** The key that an argument stands for, such as the bound of a range. */
   public byte[] key(String text) {
-    return read("key", keys, text);
+    byte[] key = read("key", keys, text);
+    if (unescaped(text) != null) {
+      sayLiteral(text);
+    }
+    return key;
+  }
+
+  /** Refuses an argument that stands for no key. */
+  void checkKey(String text) {
+    byte[] unused = read("key", keys, text);
+  }
+
+  /**
+   * The key of one entry. A backslash is a backslash, as scripts expect. But if there is no such
+   * key, and another one is printed as this text, then that one is meant.
+   */
+  byte[] key(String text, KeySpace in) {
+    byte[] literal = read("key", keys, text);
+    byte[] printed = unescaped(text);
+    if (printed == null) {
+      return literal;
+    }
+    boolean hasLiteral = in.has(literal);
+    boolean hasPrinted = Shown.bytes(printed).equals(text) && in.has(printed);
+    if (hasPrinted && !hasLiteral) {
+      Terminal.of(command).say("taking " + text + " as the key that is printed so");
+      return printed;
+    }
+    if (hasPrinted || !hasLiteral) {
+      sayLiteral(text);
+    }
+    return literal;
+  }
+
+  /* What --escaped would make of the text; null if that option would not help. */
+  private byte @Nullable [] unescaped(String text) {
+    if (escaped || keys != ByteForm.TEXT || text.indexOf('\\') < 0) {
+      return null;
+    }
+    try {
+      return Shown.read(text);
+    } catch (IllegalArgumentException e) {
+      return null; // a path of Windows, for example
+    }
+  }
+
+  private void sayLiteral(String text) {
+    Terminal.of(command)
+        .say("a backslash in " + text + " is taken as it stands; --escaped reads escapes");
   }
 
   byte[] value(String text) {
     return read("value", values, text);
   }
 
-  private static byte[] read(String what, ByteForm form, String text) {
+  private byte[] read(String what, ByteForm form, String text) {
     if (text.indexOf('\uFFFD') >= 0) { // what the JVM makes of bytes that it cannot decode
       throw new InvalidInputException(
           "the "
@@ -46,7 +106,7 @@ public final class Forms {
               + "s hex");
     }
     try {
-      return form.read(text);
+      return escaped && form == ByteForm.TEXT ? Shown.read(text) : form.read(text);
     } catch (IllegalArgumentException e) {
       throw new InvalidInputException(
           "the " + what + " " + Shown.text(text) + " cannot be used: " + e.getMessage());

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
+import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.JsonEntry;
 import io.kvorum.cli.text.OutputFailedException;
 import io.kvorum.cli.text.StandardOutput;
 import io.kvorum.cli.text.Terminal;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.util.Arrays;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -25,8 +30,16 @@ import picocli.CommandLine.Spec;
     footer = {"", "Exit code: 0 printed, 1 there is no such key, 2 it cannot be read."})
 public final class GetCommand implements Callable<Integer> {
 
-  private static final int ABSENT = 1;
+  /** The exit code if there is no such key. */
+  public static final int ABSENT = 1;
+
+  private static final int PRINTED = 0;
   private static final int UNREADABLE = 2;
+
+  /** A multiple of three, so that the Base64 of a piece has no padding. */
+  private static final int PIECE_BYTES = 3 << 16;
+
+  private static final int LONGEST_CHARACTER = 4;
 
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
   @Mixin private Forms forms = new Forms();
@@ -43,34 +56,76 @@ public final class GetCommand implements Callable<Integer> {
   @Spec private @Nullable CommandSpec spec;
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() {
     Terminal terminal = Terminal.of(spec);
-    byte[] wanted = forms.key(key);
+    forms.checkKey(key);
     try (KeySpace keys = keySpace.toRead()) {
-      byte[] value = keys.get(wanted);
-      if (value == null) {
+      byte[] wanted = forms.key(key, keys);
+      Integer code =
+          keys.get(
+              wanted,
+              value -> print(wanted, value, terminal),
+              large -> print(wanted, large, terminal));
+      if (code == null) {
         terminal.say("there is no key " + Forms.shown(forms.keys(), wanted));
         return ABSENT;
       }
-      if (raw) {
-        printRaw(value);
-      } else if (json) {
-        terminal.print(JsonEntry.line(new KeyValue(wanted, value), forms.keys(), forms.values()));
-      } else {
-        terminal.print(Forms.shown(forms.values(), value));
-      }
-      return 0;
-    } catch (KvException e) {
+      return code;
+    } catch (KvException | InvalidArgumentException e) {
       terminal.say(String.valueOf(e.getMessage()));
       return UNREADABLE;
     }
   }
 
-  private static void printRaw(byte[] value) {
+  private int print(byte[] wanted, byte[] value, Terminal terminal) {
     try {
-      new StandardOutput().write(value);
+      if (raw) {
+        new StandardOutput().write(value);
+      } else if (json) {
+        terminal.print(JsonEntry.line(new KeyValue(wanted, value), forms.keys(), forms.values()));
+      } else {
+        terminal.print(Forms.shown(forms.values(), value));
+      }
+      return PRINTED;
     } catch (IOException e) {
       throw new OutputFailedException(e);
+    }
+  }
+
+  /* Whether all of a large value is text is known only at its end, so JSON has it as Base64. */
+  private int print(byte[] wanted, InputStream large, Terminal terminal) {
+    try {
+      if (raw) {
+        long unused = large.transferTo(new StandardOutput());
+      } else if (json) {
+        ByteForm form = forms.values() == ByteForm.TEXT ? ByteForm.BASE64 : forms.values();
+        terminal.out().print(JsonEntry.opening(wanted, forms.keys(), form));
+        printPieces(large, form, terminal);
+        terminal.print(JsonEntry.CLOSING);
+      } else {
+        printPieces(large, forms.values(), terminal);
+        terminal.print("");
+      }
+      return PRINTED;
+    } catch (IOException e) {
+      throw new OutputFailedException(e);
+    }
+  }
+
+  private static void printPieces(InputStream large, ByteForm form, Terminal terminal)
+      throws IOException {
+    PushbackInputStream in = new PushbackInputStream(large, LONGEST_CHARACTER);
+    for (byte[] piece = in.readNBytes(PIECE_BYTES);
+        piece.length > 0 && terminal.isTaken();
+        piece = in.readNBytes(PIECE_BYTES)) {
+      int end = piece.length;
+      if (form == ByteForm.TEXT && end == PIECE_BYTES) {
+        do { // the last character may go on in the next piece
+          end--;
+        } while (end > PIECE_BYTES - LONGEST_CHARACTER && (piece[end] & 0xC0) == 0x80);
+        in.unread(piece, end, piece.length - end);
+      }
+      terminal.out().print(Forms.shown(form, Arrays.copyOf(piece, end)));
     }
   }
 }

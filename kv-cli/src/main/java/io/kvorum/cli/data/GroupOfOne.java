@@ -14,6 +14,7 @@ import io.kvorum.raft.host.DataDirectory;
 import io.kvorum.raft.host.ReplicaIdentity;
 import io.kvorum.raft.member.StoredMembers;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,8 +104,9 @@ final class GroupOfOne implements KeySpace {
   }
 
   @Override
-  public byte @Nullable [] get(byte[] key) {
-    return node.kv().get(key);
+  public <T> @Nullable T get(
+      byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large) {
+    throw new IllegalStateException("opened to be written");
   }
 
   @Override
@@ -112,7 +115,7 @@ final class GroupOfOne implements KeySpace {
         reverse ? node.kv().openReverseCursor(range) : node.kv().openCursor(range)) {
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
-        goesOn = visitor.visit(cursor.entry());
+        goesOn = visitor.visit(cursor.entry(), cursor.expireAt());
       }
     }
   }

@@ -5,19 +5,45 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccStore;
+import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The keys that a command works on. One thread. */
 public interface KeySpace extends AutoCloseable {
 
-  /** The value; null if there is none. */
-  byte @Nullable [] get(byte[] key);
+  /**
+   * The value of a key; null if there is none.
+   *
+   * @param loaded makes the result of a value that fits an array
+   * @param large makes the result of a large value; the stream is closed afterwards
+   */
+  <T> @Nullable T get(byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large);
+
+  /** Whether a key has a value. */
+  default boolean has(byte[] key) {
+    boolean[] found = {false};
+    if (key.length <= MvccStore.MAX_KEY_BYTES) {
+      forEach(
+          KeyRange.only(key),
+          false,
+          (entry, expireAt) -> {
+            found[0] = true;
+            return false;
+          });
+    }
+    return found[0];
+  }
 
   /** Takes entries in the order of their keys; false ends the walk. */
   interface Visitor {
-    boolean visit(KeyValue entry);
+    /**
+     * @param expireAt as a cursor tells it; negative if a member of 0.2.0 does not
+     */
+    boolean visit(KeyValue entry, long expireAt);
   }
 
   /** Walks over a range, all of it as it was at one moment. */
@@ -25,6 +51,11 @@ public interface KeySpace extends AutoCloseable {
 
   /** Writes all of it in one commit, or none. */
   CompletableFuture<Commit> write(List<Mutation> mutations);
+
+  /** The time in milliseconds since 1970 by which expiries are judged. */
+  default long millis() {
+    return System.currentTimeMillis();
+  }
 
   @Override
   void close();

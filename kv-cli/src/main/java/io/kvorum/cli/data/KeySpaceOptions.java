@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
+import io.kvorum.api.StoreOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Terminal;
 import java.nio.file.Files;
@@ -52,10 +53,16 @@ public final class KeySpaceOptions {
         : GroupOfOne.start(stopped);
   }
 
-  /** Refuses a key space that cannot be reached, before long work is done for it. */
-  public void check() {
-    if (stopped() == null) {
-      toRead().close();
+  /**
+   * The longest value that can be written. Refuses a key space that cannot be reached, before long
+   * work is done for it.
+   */
+  public int maxValueBytes() {
+    if (stopped() != null) {
+      return StoreOptions.DEFAULT_MAX_VALUE_BYTES;
+    }
+    try (RunningMember member = RunningMember.reach(addresses, tls.dialling(), group.name())) {
+      return member.maxValueBytes();
     }
   }
 

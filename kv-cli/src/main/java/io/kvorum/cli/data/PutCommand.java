@@ -33,8 +33,10 @@ public final class PutCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Mutation put = Mutation.put(forms.key(key), forms.value(value));
+    forms.checkKey(key);
+    byte[] bytes = forms.value(value);
     try (KeySpace keys = keySpace.toWrite()) {
+      Mutation put = Mutation.put(forms.key(key, keys), bytes);
       Terminal.of(spec).print(Written.of(keys, List.of(put), json));
     }
     return 0;

@@ -54,7 +54,7 @@ public final class ScanCommand implements Callable<Integer> {
       from.forEach(
           keys,
           reverse,
-          entry -> {
+          (entry, expireAt) -> {
             if (seen[0]++ == limit) {
               terminal.say("there are more; see --limit");
               return false;

@@ -4,6 +4,8 @@ package io.kvorum.cli.data;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.MvccStore;
@@ -13,11 +15,13 @@ import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** What a replica that is not running had applied, or a store without a replica; to be read. */
@@ -71,8 +75,18 @@ final class StoppedStore implements KeySpace {
   }
 
   @Override
-  public byte @Nullable [] get(byte[] key) {
-    return store.getAt(key, store.lastCommitTs());
+  public <T> @Nullable T get(
+      byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large) {
+    try {
+      byte[] value = store.getAt(key, store.lastCommitTs());
+      return value == null ? null : loaded.apply(value);
+    } catch (LargeValueException e) {
+      throw new KvException(
+          "the value is a large one of "
+              + e.length()
+              + " bytes, which only a running replica reads; start it, and use --at HOST:PORT",
+          e);
+    }
   }
 
   @Override
@@ -80,7 +94,7 @@ final class StoppedStore implements KeySpace {
     try (MvccCursor cursor = store.openCursor(range, store.lastCommitTs(), reverse)) {
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
-        goesOn = visitor.visit(cursor.entry());
+        goesOn = visitor.visit(cursor.entry(), cursor.expireAt());
       }
     }
   }

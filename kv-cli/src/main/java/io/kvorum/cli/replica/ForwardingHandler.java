@@ -10,10 +10,10 @@ import java.util.logging.SimpleFormatter;
 import org.slf4j.LoggerFactory;
 
 /** Sends what gRPC and Netty log through {@code java.util.logging} where all the rest goes. */
-final class ForwardingHandler extends Handler {
+public final class ForwardingHandler extends Handler {
 
   /** Replaces the handlers of {@code java.util.logging}, which print to stderr. */
-  static void install() {
+  public static void install() {
     LogManager.getLogManager().reset();
     Logger.getLogger("").addHandler(new ForwardingHandler());
   }

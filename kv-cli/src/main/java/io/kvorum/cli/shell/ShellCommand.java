@@ -1,20 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.shell;
 
+import static org.jline.terminal.Terminal.TYPE_DUMB;
+
 import io.kvorum.api.KvException;
+import io.kvorum.cli.data.GetCommand;
 import io.kvorum.cli.data.KeySpaceOptions;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.cli.text.Terminal;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
-import org.jline.reader.Parser;
 import org.jline.reader.UserInterruptException;
 import org.jline.reader.impl.DefaultParser;
-import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -31,10 +38,14 @@ import picocli.CommandLine.Spec;
     description = "Takes commands line by line, with history and completion.",
     footer = {
       "",
-      "Type get, scan, put, delete and so on without the options given here. Tab completes; exit"
-          + " or Ctrl-D ends. An argument with spaces stands between quotes."
+      "Type get, scan, put, delete and so on without the options given here. Tab completes; help"
+          + " lists the commands; exit or Ctrl-D ends. An argument with spaces stands between"
+          + " quotes. A line that begins with # is a comment.",
+      "Exit code: that of the last command; for a script, at least that of each line that failed."
     })
 public final class ShellCommand implements Callable<Integer> {
+
+  private static final String PROMPT = "kv> ";
 
   @Mixin private KeySpaceOptions keySpace = new KeySpaceOptions();
 
@@ -54,7 +65,10 @@ public final class ShellCommand implements Callable<Integer> {
     }
     CommandLine commands = own.root().commandLine();
     List<KeySpaceOptions.Argument> unused = keySpace.arguments(); // refuses bad options now
-    try (Terminal terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
+    try (var terminal = TerminalBuilder.builder().system(true).dumb(true).build()) {
+      if (terminal.getType().startsWith(TYPE_DUMB)) {
+        return run(commands, script(commands.getOut()), true);
+      }
       DefaultParser parser = new DefaultParser();
       parser.setEscapeChars(null); // a backslash in a key is a backslash
       LineReader reader =
@@ -65,57 +79,84 @@ public final class ShellCommand implements Callable<Integer> {
               .variable(LineReader.HISTORY_FILE, history)
               .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
               .build();
-      return run(commands, reader);
+      return run(commands, () -> typed(reader), false);
     } catch (IOException e) {
       throw new KvException("the terminal cannot be used: " + e.getMessage(), e);
     }
   }
 
-  /* The code of the last command. */
-  private int run(CommandLine commands, LineReader reader) {
-    int code = 0;
-    boolean goesOn = true;
-    while (goesOn) {
-      String line;
-      try {
-        line = reader.readLine("kv> ");
-      } catch (UserInterruptException e) {
-        continue; // Ctrl-C drops the line
-      } catch (EndOfFileException e) {
-        line = unended(reader.getTerminal(), e);
-        goesOn = false;
-      }
-      List<String> words = words(reader.getParser(), line.strip());
-      if (words.isEmpty()) {
+  /** Where the commands come from. */
+  private interface Lines {
+    /** Null at the end. */
+    @Nullable String next() throws IOException;
+  }
+
+  /* Not through the line editor, which would take a tab or a control character for a key press. */
+  private static Lines script(PrintWriter out) {
+    BufferedReader in =
+        new BufferedReader(new InputStreamReader(System.in, Terminal.charset("stdin.encoding")));
+    return () -> {
+      out.print(PROMPT);
+      out.flush();
+      String line = in.readLine();
+      return line != null && line.startsWith("\uFEFF") ? line.substring(1) : line;
+    };
+  }
+
+  private static @Nullable String typed(LineReader reader) {
+    try {
+      return reader.readLine(PROMPT);
+    } catch (UserInterruptException e) {
+      return ""; // Ctrl-C drops the line
+    } catch (EndOfFileException e) {
+      return null;
+    }
+  }
+
+  private int run(CommandLine commands, Lines lines, boolean isScript) throws IOException {
+    int last = 0;
+    int worst = 0;
+    long number = 0;
+    for (String line = lines.next(); line != null; line = lines.next()) {
+      number++;
+      if (line.isBlank() || line.strip().startsWith("#")) {
         continue;
       }
-      if (words.get(0).equals("exit") || words.get(0).equals("quit")) {
-        return code;
+      boolean isAnswer = false;
+      try {
+        List<String> words = Words.of(line);
+        if (words.get(0).equals("exit") || words.get(0).equals("quit")) {
+          break;
+        }
+        last = commands.execute(completed(commands, words).toArray(String[]::new));
+        isAnswer = words.get(0).equals("get") && last == GetCommand.ABSENT;
+      } catch (InvalidInputException e) {
+        say(String.valueOf(e.getMessage()));
+        last = CommandLine.ExitCode.USAGE;
       }
-      code = commands.execute(completed(commands, words).toArray(String[]::new));
+      if (isScript && last != 0 && !isAnswer) {
+        say("line " + number + " has failed");
+        worst = Math.max(worst, last);
+      }
     }
-    return code;
+    return Math.max(worst, last);
   }
 
-  /* The last line of a file or pipe counts. What was typed when a terminal went away does not. */
-  private static String unended(Terminal terminal, EndOfFileException end) {
-    String line = end.getPartialLine();
-    return line == null || !terminal.getType().startsWith(Terminal.TYPE_DUMB) ? "" : line;
-  }
-
-  /* Of a line without spaces at its end, which the parser takes for one more word. */
-  private static List<String> words(Parser parser, String line) {
-    return line.isEmpty()
-        ? List.of()
-        : parser.parse(line, line.length(), Parser.ParseContext.ACCEPT_LINE).words();
+  private void say(String sentence) {
+    Terminal.of(spec).say(sentence);
   }
 
   /* With the options of the shell, where the command has them and the line has not. */
   private List<String> completed(CommandLine commands, List<String> words) {
+    if (words.get(0).equals("help")) {
+      return Stream.concat(words.stream().skip(1), Stream.of("--help")).toList();
+    }
     CommandLine command = commands.getSubcommands().get(words.get(0));
     List<String> all = new ArrayList<>(words);
     if (command != null
-        && words.stream().noneMatch(word -> word.startsWith("--at") || word.startsWith("--dir"))) {
+        && words.stream()
+            .takeWhile(word -> !word.equals("--"))
+            .noneMatch(word -> word.startsWith("--at") || word.startsWith("--dir"))) {
       for (KeySpaceOptions.Argument given : keySpace.arguments()) {
         if (command.getCommandSpec().findOption(given.name()) != null) {
           all.add(1, given.name() + '=' + given.value());

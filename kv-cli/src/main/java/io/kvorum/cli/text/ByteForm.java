@@ -4,7 +4,6 @@ package io.kvorum.cli.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -20,8 +19,8 @@ public enum ByteForm {
   /** As RFC 4648 says, with or without padding. */
   BASE64;
 
-  /** What stands in place of bytes that could not be decoded; no text has this character. */
-  static final char UNDECODED = '\uFFFF';
+  /** No character, and editors drop it: bytes with it are not written as text. */
+  private static final char NONCHARACTER = '\uFFFF';
 
   /** These bytes in this form; null if they are not text and this is {@link #TEXT}. */
   public @Nullable String write(byte[] bytes) {
@@ -35,7 +34,7 @@ public enum ByteForm {
   private static @Nullable String text(byte[] bytes) {
     try {
       String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      return text.indexOf(UNDECODED) < 0 ? text : null;
+      return text.indexOf(NONCHARACTER) < 0 ? text : null;
     } catch (CharacterCodingException e) {
       return null;
     }
@@ -55,15 +54,13 @@ public enum ByteForm {
   }
 
   private static byte[] encoded(String text) {
-    try {
-      // Around the text itself, an encoder is much slower.
-      ByteBuffer bytes = UTF_8.newEncoder().encode(CharBuffer.wrap(text.toCharArray()));
-      byte[] result = new byte[bytes.remaining()];
-      bytes.get(result);
-      return result;
-    } catch (CharacterCodingException e) {
-      throw new IllegalArgumentException("it holds half of a character (a lone surrogate)", e);
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))
+          && Character.isBmpCodePoint(text.codePointAt(i++))) {
+        throw new IllegalArgumentException("it holds half of a character (a lone surrogate)");
+      }
     }
+    return text.getBytes(UTF_8);
   }
 
   private static byte[] hex(String text) {

@@ -4,6 +4,7 @@ package io.kvorum.cli.text;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -12,6 +13,8 @@ public record Field(boolean isKey, ByteForm form) {
 
   private static final String KEY = "key";
   private static final String VALUE = "value";
+  private static final int LONGEST_NAME = 100;
+  private static final Pattern GAP = Pattern.compile("[ ()-]+");
 
   private static final Map<String, Field> BY_NAME =
       Stream.of(ByteForm.values())
@@ -24,8 +27,19 @@ public record Field(boolean isKey, ByteForm form) {
     return exact != null ? Optional.of(exact) : Optional.ofNullable(BY_NAME.get(plain(name)));
   }
 
+  /** Whether this name is that of the expiry, spelled as freely. */
+  public static boolean isExpiry(String name) {
+    return name.equals(JsonEntry.EXPIRY) || plain(name).equals(JsonEntry.EXPIRY);
+  }
+
+  /* Empty for most cells and fields that are no such name, which are many. */
   private static String plain(String name) {
-    return name.strip().toLowerCase(Locale.ROOT).replaceAll("[ ()-]+", "_").replaceAll("_$", "");
+    String bare = name.strip();
+    if (bare.isEmpty() || bare.length() > LONGEST_NAME || "kKvVeE".indexOf(bare.charAt(0)) < 0) {
+      return "";
+    }
+    String joined = GAP.matcher(bare.toLowerCase(Locale.ROOT)).replaceAll("_");
+    return joined.endsWith("_") ? joined.substring(0, joined.length() - 1) : joined;
   }
 
   public String name() {

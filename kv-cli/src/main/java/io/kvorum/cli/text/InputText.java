@@ -27,6 +27,9 @@ public final class InputText {
   private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
   private static final int LOOK_BYTES = 4096;
 
+  /** Stands for bytes that could not be decoded. Alone, it is the result of no decoder. */
+  private static final char UNDECODED = '\uDFFF';
+
   private InputText() {}
 
   /** U+FEFF at the start of a file, in the encoding of the file. */
@@ -75,7 +78,7 @@ public final class InputText {
                 .newDecoder()
                 .onMalformedInput(CodingErrorAction.REPLACE)
                 .onUnmappableCharacter(CodingErrorAction.REPLACE)
-                .replaceWith(String.valueOf(ByteForm.UNDECODED))),
+                .replaceWith(String.valueOf(UNDECODED))),
         1 << 16);
   }
 
@@ -94,6 +97,11 @@ public final class InputText {
 
   /** Whether a part of this text could not be decoded. */
   public static boolean isUndecoded(String text) {
-    return text.indexOf(ByteForm.UNDECODED) >= 0;
+    for (int at = text.indexOf(UNDECODED); at >= 0; at = text.indexOf(UNDECODED, at + 1)) {
+      if (at == 0 || !Character.isHighSurrogate(text.charAt(at - 1))) {
+        return true;
+      }
+    }
+    return false;
   }
 }

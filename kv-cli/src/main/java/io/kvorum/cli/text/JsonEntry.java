@@ -6,11 +6,19 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.kvorum.api.KeyValue;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /** An entry as a JSON object on one line. */
 public final class JsonEntry {
 
   private static final JsonFactory JSON = new JsonFactory();
+
+  /** The field, or the column, that tells when an entry expires. */
+  public static final String EXPIRY = "expire_at";
+
+  /** What follows the value in a line that {@link #opening} has begun. */
+  public static final String CLOSING = "\"}";
 
   private JsonEntry() {}
 
@@ -19,6 +27,12 @@ public final class JsonEntry {
    * value there is only the length.
    */
   public static String line(KeyValue entry, ByteForm keys, ByteForm values) throws IOException {
+    return line(entry, keys, values, null);
+  }
+
+  /** The same with the time at which it expires; null for never. */
+  public static String line(
+      KeyValue entry, ByteForm keys, ByteForm values, @Nullable Instant expiry) throws IOException {
     StringWriter line = new StringWriter();
     try (JsonGenerator json = JSON.createGenerator(line)) {
       json.writeStartObject();
@@ -28,9 +42,18 @@ public final class JsonEntry {
       } else {
         write(json, false, values, entry.value());
       }
+      if (expiry != null) {
+        json.writeStringField(EXPIRY, expiry.toString());
+      }
       json.writeEndObject();
     }
     return Shown.json(line.toString());
+  }
+
+  /** The beginning of a line, up to the quotation mark that begins a value of this form. */
+  public static String opening(byte[] key, ByteForm keys, ByteForm values) throws IOException {
+    String empty = line(new KeyValue(key, new byte[0]), keys, values);
+    return empty.substring(0, empty.length() - CLOSING.length());
   }
 
   private static void write(JsonGenerator json, boolean isKey, ByteForm form, byte[] bytes)

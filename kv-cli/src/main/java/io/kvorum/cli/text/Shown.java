@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.text;
 
+import java.io.ByteArrayOutputStream;
 import java.util.HexFormat;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Text that a terminal shows and does not obey. Control characters, and those that change the order
  * in which text is shown, are written as escapes.
  */
 public final class Shown {
+
+  private static final Pattern ESCAPE =
+      Pattern.compile("\\\\([\\\\nrt]|x\\p{XDigit}{2}|u\\p{XDigit}{4})");
 
   private Shown() {}
 
@@ -50,6 +56,36 @@ public final class Shown {
               }
             });
     return shown.toString();
+  }
+
+  /**
+   * The bytes that were shown as this text.
+   *
+   * @throws IllegalArgumentException if a backslash begins no escape
+   */
+  public static byte[] read(String shown) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    Matcher escape = ESCAPE.matcher(shown);
+    int from = 0;
+    for (int at = shown.indexOf('\\'); at >= 0; at = shown.indexOf('\\', from)) {
+      if (!escape.region(at, shown.length()).lookingAt()) {
+        throw new IllegalArgumentException(
+            "a backslash must begin one of \\\\ \\n \\r \\t \\xff \\u00ff");
+      }
+      bytes.writeBytes(ByteForm.TEXT.read(shown.substring(from, at)));
+      from = escape.end();
+      int number = HexFormat.fromHexDigits(shown, at + 2, from);
+      switch (shown.charAt(at + 1)) {
+        case 'n' -> bytes.write('\n');
+        case 'r' -> bytes.write('\r');
+        case 't' -> bytes.write('\t');
+        case 'x' -> bytes.write(number);
+        case 'u' -> bytes.writeBytes(ByteForm.TEXT.read(Character.toString(number)));
+        default -> bytes.write('\\');
+      }
+    }
+    bytes.writeBytes(ByteForm.TEXT.read(shown.substring(from)));
+    return bytes.toByteArray();
   }
 
   /**

@@ -34,10 +34,14 @@ public record Terminal(PrintWriter out, PrintWriter err) {
    * @param property names the encoding, from Java 19 on
    */
   public static PrintWriter writer(OutputStream out, String property) {
+    return new PrintWriter(new OutputStreamWriter(out, charset(property)), true);
+  }
+
+  /** The encoding of the terminal, as {@link #writer} finds it. */
+  public static Charset charset(String property) {
     String name = System.getProperty(property, System.getProperty("native.encoding", "UTF-8"));
     Charset charset = Charset.isSupported(name) ? Charset.forName(name) : UTF_8;
-    return new PrintWriter(
-        new OutputStreamWriter(out, charset.equals(US_ASCII) ? UTF_8 : charset), true);
+    return charset.equals(US_ASCII) ? UTF_8 : charset;
   }
 
   /** Prints a line of the result. */

@@ -1,142 +1,209 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.kvorum.api.KeyValue;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.ByteForm;
 import io.kvorum.cli.text.Field;
+import io.kvorum.cli.text.JsonEntry;
 import io.kvorum.cli.text.Shown;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.Reader;
-import java.io.UncheckedIOException;
 import java.io.Writer;
-import java.util.Iterator;
-import java.util.function.Consumer;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import org.apache.commons.csv.CSVFormat;
-import org.apache.commons.csv.CSVParser;
 import org.apache.commons.csv.CSVPrinter;
-import org.apache.commons.csv.CSVRecord;
 import org.apache.commons.csv.QuoteMode;
+import org.jspecify.annotations.Nullable;
 
-/** Entries as the rows of a spreadsheet. */
+/** Entries as the rows of a spreadsheet. One thread. */
 final class CsvFile {
 
-  private CsvFile() {}
+  /** Characters of a row beside its value: the key and other columns. */
+  private static final int ROOM_BESIDE = 1 << 20;
+
+  private static final String MARK = "\uFEFF";
+
+  private final CsvHeader header;
+  private final Reading reading;
+  private byte[] lastKey = {};
+
+  private CsvFile(CsvHeader header, Reading reading) {
+    this.header = header;
+    this.reading = reading;
+  }
 
   /**
    * Reads all entries.
    *
-   * @param warnings takes what was left out
    * @throws InvalidInputException naming the line that is wrong
    */
-  static void read(BufferedReader in, String file, Consumer<String> warnings, EntryVisitor visitor)
-      throws IOException {
-    CsvHeader header = CsvHeader.read(in, file);
-    if (!header.ignored().isEmpty()) {
-      warnings.accept(
-          file + ": only keys and values are read, not " + String.join(", ", header.ignored()));
-    }
-    try (CSVParser parser = parser(in, header.separator())) {
-      Iterator<CSVRecord> rows = parser.iterator();
-      while (hasNext(rows, parser, header, file)) {
-        CSVRecord row = rows.next();
-        if (!isEmpty(row)) {
-          visitor.visit(entry(row, header, place(row, parser, header, file)));
-        }
+  static void read(BufferedReader in, Reading reading) throws IOException {
+    CsvHeader header = CsvHeader.read(in, reading);
+    for (int i = 0; i < header.names().size(); i++) {
+      String name = header.names().get(i);
+      if (!header.reads(i) && !name.isBlank()) {
+        reading.notices().drop(name.strip().replace('\n', ' '));
       }
     }
+    boolean isText = header.value().field().form() == ByteForm.TEXT;
+    int longest = reading.maxValueBytes() * (isText ? 1 : 2) + ROOM_BESIDE;
+    new CsvFile(header, reading)
+        .read(
+            new CsvRows(
+                in,
+                header.separator(),
+                reading.at(header.line() + 1),
+                new CsvRows.Limit(longest, reading.limit())));
   }
 
-  /** Reads the header as well as the rows, so that both have the same cells. */
-  static CSVParser parser(Reader in, char separator) throws IOException {
-    CSVFormat format =
-        CSVFormat.DEFAULT
-            .builder()
-            .setDelimiter(separator)
-            .setIgnoreSurroundingSpaces(separator != '\t')
-            .setIgnoreEmptyLines(true)
-            .get();
-    return CSVParser.builder().setReader(in).setFormat(format).get();
-  }
-
-  private static boolean hasNext(
-      Iterator<CSVRecord> rows, CSVParser parser, CsvHeader header, String file) {
-    long line = header.line() + parser.getCurrentLineNumber() + 1;
-    try {
-      return rows.hasNext();
-    } catch (UncheckedIOException e) {
-      throw new Place(file, line).refused(why(e));
-    }
-  }
-
-  /* The parser is at the end of the row, which may have line feeds in its cells. */
-  private static Place place(CSVRecord row, CSVParser parser, CsvHeader header, String file) {
-    long within = row.stream().flatMapToInt(String::chars).filter(each -> each == '\n').count();
-    return new Place(file, header.line() + parser.getCurrentLineNumber() - within);
-  }
-
-  private static String why(UncheckedIOException e) {
-    return "a quoted cell does not end as one: a quote within it must be doubled, and one must"
-        + " follow it ("
-        + e.getMessage()
-        + ")";
-  }
-
-  private static boolean isEmpty(CSVRecord row) {
-    return row.stream().allMatch(String::isEmpty);
-  }
-
-  private static KeyValue entry(CSVRecord row, CsvHeader header, Place place) {
-    byte[] key = null;
-    byte[] value = null;
-    for (int i = 0; i < row.size(); i++) {
-      if (i >= header.columns().size()) {
-        if (!row.get(i).isEmpty()) {
-          throw place.refused(
-              "there are more cells than columns; put a cell with the separator '"
-                  + header.separator()
-                  + "' in it between double quotes");
-        }
-        continue;
-      }
-      Field field = header.columns().get(i).orElse(null);
-      if (field == null) {
-        continue;
-      }
-      String cell = row.get(i);
-      byte[] bytes =
-          place.bytes(
-              field, field.form() == ByteForm.TEXT ? SpreadsheetCell.unguarded(cell) : cell);
-      if (field.isKey()) {
-        key = bytes;
+  private void read(CsvRows rows) throws IOException {
+    CsvRows.Row row = filled(rows);
+    while (row != null) {
+      List<String> names = names(row);
+      if (CsvHeader.isOne(names)) {
+        CsvRows.Row next = filled(rows);
+        headerAgain(row, names, next);
+        row = next;
       } else {
-        value = bytes;
+        entry(row);
+        row = filled(rows);
       }
     }
-    return place.entry(key, value);
+  }
+
+  private static CsvRows.@Nullable Row filled(CsvRows rows) throws IOException {
+    CsvRows.Row row = rows.next();
+    while (row != null && row.cells().stream().allMatch(cell -> cell.text().isEmpty())) {
+      row = rows.next();
+    }
+    return row;
+  }
+
+  /* The row as a header. That of a file that was appended may follow a byte-order mark. */
+  private static List<String> names(CsvRows.Row row) {
+    return row.cells().stream()
+        .map(CsvRows.Cell::text)
+        .map(text -> text.startsWith(MARK) ? text.substring(1).replace("\"", "") : text)
+        .toList();
+  }
+
+  /* Files were joined, or this is an entry that looks so. An export shows which: it is sorted. */
+  private void headerAgain(CsvRows.Row row, List<String> names, CsvRows.@Nullable Row next) {
+    if (isOfExport(row, next)) {
+      reading.notices().add(row.place(), "looks like a header, and is taken as an entry");
+      entry(row);
+    } else if (header.isLike(names)) {
+      reading.notices().add(row.place(), "skipped, because it repeats the header");
+    } else {
+      throw row.place()
+          .refused("a further header names other columns; import the files one by one");
+    }
+  }
+
+  private boolean isOfExport(CsvRows.Row row, CsvRows.@Nullable Row next) {
+    String key = text(row, header.key().index());
+    boolean mayBeEntry =
+        header.isQuoted()
+            && header.key().field().form() == ByteForm.TEXT
+            && header.value().field().form() == ByteForm.TEXT
+            && !Field.isExpiry(text(row, header.expiry()))
+            && row.cells().size() == header.names().size()
+            && row.cells().stream().allMatch(CsvRows.Cell::isQuoted);
+    return mayBeEntry
+        && Arrays.compareUnsigned(lastKey, key.getBytes(UTF_8)) < 0
+        && (next == null
+            || key.compareTo(SpreadsheetCell.unguarded(text(next, header.key().index()))) < 0);
+  }
+
+  private static String text(CsvRows.Row row, int column) {
+    return column < 0 || column >= row.cells().size() ? "" : row.cells().get(column).text();
+  }
+
+  private void entry(CsvRows.Row row) {
+    for (int i = 0; i < row.cells().size(); i++) {
+      if (header.reads(i) || text(row, i).isEmpty()) {
+        continue;
+      }
+      if (i >= header.names().size()) {
+        throw row.place()
+            .refused(
+                "there are more cells than columns; put a cell with the separator '"
+                    + header.separator()
+                    + "' in it between double quotes");
+      } else if (header.names().get(i).isBlank()) {
+        reading.notices().drop("column " + (i + 1));
+      }
+    }
+    byte[] key = bytes(row, header.key());
+    byte[] value = bytes(row, header.value());
+    reading.entry(row.place(), key, value, row.place().expiry(text(row, header.expiry())));
+    lastKey = key == null ? lastKey : key;
+  }
+
+  private byte @Nullable [] bytes(CsvRows.Row row, CsvHeader.Column column) {
+    if (column.index() >= row.cells().size()) {
+      return null;
+    }
+    CsvRows.Cell cell = row.cells().get(column.index());
+    boolean isText = column.field().form() == ByteForm.TEXT;
+    // As in '--verbose': a pair of apostrophes that a person has typed.
+    boolean isPair = !(header.isQuoted() && cell.isQuoted()) && cell.text().endsWith("'");
+    String text = isPair ? cell.text() : SpreadsheetCell.unguarded(cell.text());
+    if (isText && text.length() < cell.text().length()) {
+      reading
+          .notices()
+          .add(
+              row.place(),
+              "removed the apostrophe that an export puts before = + - @; a second one would stay");
+    }
+    if (isText && cell.isTrimmed()) {
+      reading
+          .notices()
+          .add(row.place(), "trimmed the spaces around a cell; between double quotes they stay");
+    }
+    return row.place().bytes(column.field(), text);
   }
 
   /** Writes entries; every cell is quoted, so that no spreadsheet trims or splits one. */
   static final class Output implements EntryOutput {
 
-    private static final CSVFormat FORMAT =
-        CSVFormat.DEFAULT.builder().setQuoteMode(QuoteMode.ALL).setRecordSeparator('\n').get();
-
     private final CSVPrinter out;
     private final Field key;
     private final Field value;
+    private final boolean withExpiries;
 
-    Output(Writer out, ByteForm keys, ByteForm values) throws IOException {
-      this.out = new CSVPrinter(out, FORMAT);
+    Output(Writer out, char separator, ByteForm keys, ByteForm values, boolean withExpiries)
+        throws IOException {
+      CSVFormat format =
+          CSVFormat.DEFAULT
+              .builder()
+              .setDelimiter(separator)
+              .setQuoteMode(QuoteMode.ALL)
+              .setRecordSeparator('\n')
+              .get();
+      this.out = new CSVPrinter(out, format);
       this.key = new Field(true, keys);
       this.value = new Field(false, values);
-      this.out.printRecord(key.name(), value.name());
+      this.withExpiries = withExpiries;
+      row(key.name(), value.name(), JsonEntry.EXPIRY);
     }
 
     @Override
-    public void add(KeyValue entry) throws IOException {
-      out.printRecord(cell(key, entry.key(), entry), cell(value, entry.value(), entry));
+    public void add(KeyValue entry, @Nullable Instant expiry) throws IOException {
+      row(
+          cell(key, entry.key(), entry),
+          cell(value, entry.value(), entry),
+          Objects.toString(expiry, ""));
+    }
+
+    private void row(String first, String second, String expiry) throws IOException {
+      out.printRecord(withExpiries ? List.of(first, second, expiry) : List.of(first, second));
     }
 
     private static String cell(Field field, byte[] bytes, KeyValue entry) {
@@ -153,7 +220,7 @@ final class CsvFile {
                 + what
                 + "s base64, or export JSON lines, which can hold both");
       }
-      return field.form() == ByteForm.TEXT ? SpreadsheetCell.guarded(text) : text;
+      return SpreadsheetCell.guarded(text); // Base64 may begin with +
     }
 
     /* CSV has no way to write them that a terminal or a spreadsheet does not obey or drop. */

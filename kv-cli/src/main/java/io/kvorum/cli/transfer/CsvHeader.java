@@ -7,106 +7,159 @@ import io.kvorum.cli.text.InputText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.StringReader;
-import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.commons.csv.CSVParser;
-import org.apache.commons.csv.CSVRecord;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
- * The line of a CSV file that names its columns. People put titles and empty lines above it, and
+ * The row of a CSV file that names its columns. People put titles and empty lines above it, and
  * spreadsheets separate cells as their country does, so the names tell where it is and what the
  * separator is.
  *
- * @param line its number in the file
- * @param columns what each column holds; empty for one without a meaning here
- * @param ignored names of columns without a meaning here
+ * @param line the number of its last line in the file
+ * @param names of all columns
+ * @param isQuoted whether each name stands between quotes, as in an export
+ * @param expiry the column of expiries; -1 if there is none
  */
-record CsvHeader(long line, char separator, List<Optional<Field>> columns, List<String> ignored) {
+record CsvHeader(
+    long line,
+    char separator,
+    List<String> names,
+    boolean isQuoted,
+    Column key,
+    Column value,
+    int expiry) {
 
   private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
   private static final int MOST_LINES = 50;
+  private static final int LOOK_CHARS = 1 << 20;
+
+  /** The column of the keys, or that of the values. */
+  record Column(int index, Field field) {}
 
   /** Reads up to the end of the header. */
-  static CsvHeader read(BufferedReader in, String file) throws IOException {
+  static CsvHeader read(BufferedReader in, Reading reading) throws IOException {
+    List<String> lines = firstLines(in);
     String begun = ""; // lines above, if they end within a cell
-    for (int number = 1; number <= MOST_LINES; number++) {
-      String line = in.readLine();
-      if (line == null) {
-        break;
-      }
+    for (int number = 1; number <= lines.size(); number++) {
+      String line = lines.get(number - 1);
       String text = begun + line;
-      Optional<CsvHeader> header = find(number, text);
+      Optional<CsvHeader> header = find(reading.at(number), text);
       if (header.isEmpty() && !begun.isEmpty()) {
-        header = find(number, line); // a title may have a single quotation mark
+        text = line; // a title may have a single quotation mark
+        header = find(reading.at(number), text);
       }
       if (header.isPresent()) {
-        header.get().check(file);
+        long titles = number - text.lines().count();
+        for (int i = 1; i <= number; i++) {
+          if (in.readLine().chars().anyMatch(Character::isLetterOrDigit) && i <= titles) {
+            reading.notices().add(reading.at(i), "skipped, because the header comes later");
+          }
+        }
         return header.get();
       }
       if (number == 1 && InputText.isUndecoded(line)) {
         break;
       }
-      begun = endsWithinCell(text) ? text + '\n' : "";
+      begun = endsWithinCell(begun + line) ? begun + line + '\n' : "";
     }
     throw new InvalidInputException(
-        file
+        reading.file()
             + ": no line names the columns. Put key,value above the entries (or key_hex,"
             + " key_base64, value_hex, value_base64)");
+  }
+
+  /* Whole ones, which stay to be read. */
+  private static List<String> firstLines(BufferedReader in) throws IOException {
+    char[] start = new char[LOOK_CHARS];
+    in.mark(LOOK_CHARS);
+    int filled = 0;
+    for (int read = 0; read >= 0 && filled < start.length; ) {
+      read = in.read(start, filled, start.length - filled);
+      filled += Math.max(0, read);
+    }
+    in.reset();
+    String text = new String(start, 0, filled);
+    if (filled == start.length) {
+      text = text.substring(0, Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1);
+    }
+    return text.lines().limit(MOST_LINES).toList();
   }
 
   private static boolean endsWithinCell(String text) {
     return text.chars().filter(each -> each == '"').count() % 2 == 1;
   }
 
-  private static Optional<CsvHeader> find(int number, String text) throws IOException {
+  private static Optional<CsvHeader> find(Place place, String text) throws IOException {
     for (char separator : SEPARATORS) {
-      CsvHeader header = of(number, separator, cells(text, separator));
-      if (header.has(true) && header.has(false)) {
-        return Optional.of(header);
+      List<CsvRows.Cell> cells = cells(place, text, separator);
+      List<String> names = cells.stream().map(CsvRows.Cell::text).toList();
+      if (isOne(names)) {
+        return Optional.of(
+            new CsvHeader(
+                place.line(),
+                separator,
+                names,
+                cells.stream().allMatch(CsvRows.Cell::isQuoted),
+                column(place, names, true),
+                column(place, names, false),
+                only(place, names, Field::isExpiry, "expiry")));
       }
     }
     return Optional.empty();
   }
 
   /* None if the text is not one row. */
-  private static List<String> cells(String text, char separator) throws IOException {
-    try (CSVParser parser = CsvFile.parser(new StringReader(text), separator)) {
-      List<CSVRecord> rows = parser.getRecords();
-      return rows.size() == 1 ? rows.get(0).toList() : List.of();
-    } catch (UncheckedIOException e) {
+  private static List<CsvRows.Cell> cells(Place place, String text, char separator)
+      throws IOException {
+    CsvRows rows =
+        new CsvRows(new StringReader(text), separator, place, new CsvRows.Limit(LOOK_CHARS, ""));
+    try {
+      CsvRows.Row row = rows.next();
+      return row != null && rows.next() == null ? row.cells() : List.of();
+    } catch (InvalidInputException e) {
       return List.of(); // a title, with quotation marks as people set them
     }
   }
 
-  private static CsvHeader of(int number, char separator, List<String> names) {
-    List<Optional<Field>> columns = new ArrayList<>();
-    List<String> ignored = new ArrayList<>();
-    for (String name : names) {
-      Optional<Field> field = Field.named(name);
-      columns.add(field);
-      if (field.isEmpty() && !name.isBlank()) {
-        ignored.add(name.strip().replace('\n', ' '));
-      }
+  /** Whether these cells name a column of keys and one of values. */
+  static boolean isOne(List<String> names) {
+    return names.stream().anyMatch(name -> holds(name, true))
+        && names.stream().anyMatch(name -> holds(name, false));
+  }
+
+  private static boolean holds(String name, boolean key) {
+    return Field.named(name).filter(field -> field.isKey() == key).isPresent();
+  }
+
+  private static Column column(Place place, List<String> names, boolean key) {
+    int index = only(place, names, name -> holds(name, key), key ? "key" : "value");
+    return new Column(index, Field.named(names.get(index)).orElseThrow());
+  }
+
+  private static int only(Place place, List<String> names, Predicate<String> fits, String what) {
+    int[] found = IntStream.range(0, names.size()).filter(i -> fits.test(names.get(i))).toArray();
+    if (found.length > 1) {
+      throw place.refused("two columns hold the " + what + "; leave one");
     }
-    return new CsvHeader(number, separator, columns, ignored);
+    return found.length == 0 ? -1 : found[0];
   }
 
-  private boolean has(boolean key) {
-    return count(key) > 0;
+  /** Whether another header has keys, values and expiries where this one has them. */
+  boolean isLike(List<String> other) {
+    return IntStream.range(0, Math.max(names.size(), other.size()))
+        .allMatch(
+            i -> {
+              String own = i < names.size() ? names.get(i) : "";
+              String its = i < other.size() ? other.get(i) : "";
+              return Field.named(own).equals(Field.named(its))
+                  && Field.isExpiry(own) == Field.isExpiry(its);
+            });
   }
 
-  private long count(boolean key) {
-    return columns.stream().flatMap(Optional::stream).filter(field -> field.isKey() == key).count();
-  }
-
-  private void check(String file) {
-    for (boolean key : new boolean[] {true, false}) {
-      if (count(key) > 1) {
-        throw new Place(file, line)
-            .refused("two columns hold the " + (key ? "key" : "value") + "; leave one");
-      }
-    }
+  /** Whether the column has a meaning here. */
+  boolean reads(int column) {
+    return column == key.index() || column == value.index() || column == expiry;
   }
 }

@@ -44,8 +44,8 @@ import picocli.CommandLine.Spec;
     description = "Writes entries to a file, all as they were at one moment.",
     footer = {
       "",
-      "JSON lines, or CSV for a spreadsheet. kv import reads both. When an entry expires is not in"
-          + " the file; kv backup keeps everything.",
+      "JSON lines, or CSV for a spreadsheet. kv import reads both. Locks are left out; kv backup"
+          + " keeps everything.",
       "Exit code: 0 written, 1 it failed and there is no file, 2 nothing was begun."
     })
 public final class ExportCommand implements Callable<Integer> {
@@ -59,13 +59,16 @@ public final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "json or csv; by default the name of the file says it")
+      description = "json, csv or tsv; by default the name of the file says it")
   private @Nullable FileFormat format;
 
   @Option(
       names = "--without-large",
       description = "leave out large values, which are not held in memory as a whole")
   private boolean withoutLarge;
+
+  @Option(names = "--with-expiries", description = "also write when entries expire, as expire_at")
+  private boolean withExpiries;
 
   @Option(names = "--json", description = "print the result as JSON")
   private boolean json;
@@ -91,6 +94,7 @@ public final class ExportCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw notWritten(e);
     }
+    done.warnings().forEach(terminal::say);
     if (json) {
       terminal.print(
           new JsonObject().put("entries", done.written()).put("left_out", done.left()).toString());
@@ -135,10 +139,15 @@ public final class ExportCommand implements Callable<Integer> {
     Writer text = new BufferedWriter(new OutputStreamWriter(out, UTF_8), 1 << 16);
     try (Progress progress = new Progress("exporting", "entries", -1)) {
       EntryOutput entries =
-          used == FileFormat.CSV
-              ? new CsvFile.Output(text, forms.keys(), forms.values())
-              : new JsonLines.Output(text, forms.keys(), forms.values());
-      Unloading done = new Unloading(entries, withoutLarge, progress);
+          used == FileFormat.JSON
+              ? new JsonLines.Output(text, forms.keys(), forms.values())
+              : new CsvFile.Output(
+                  text,
+                  used == FileFormat.TSV ? '\t' : ',',
+                  forms.keys(),
+                  forms.values(),
+                  withExpiries);
+      Unloading done = new Unloading(entries, withoutLarge, withExpiries, progress);
       from.forEach(keys, false, done);
       text.flush();
       return done;

@@ -7,13 +7,18 @@ import java.util.regex.Pattern;
 /** How entries are laid out in a file. */
 enum FileFormat {
   JSON,
-  CSV;
+  CSV,
+  TSV;
 
   private static final Pattern JSON_NAME = Pattern.compile("(?i).*\\.(json|jsonl|ndjson)");
 
   /** That of a new file. */
   static FileFormat of(String file) {
-    return file.toLowerCase(Locale.ROOT).endsWith(".csv") ? CSV : JSON;
+    String name = file.toLowerCase(Locale.ROOT);
+    if (name.endsWith(".tsv")) {
+      return TSV;
+    }
+    return name.endsWith(".csv") ? CSV : JSON;
   }
 
   /** Whether the name of a file says that it holds JSON. */

@@ -11,7 +11,6 @@ import io.kvorum.cli.text.Terminal;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,8 +28,10 @@ import picocli.CommandLine.Spec;
       "",
       "Reads JSON objects like {\"key\":\"k\",\"value\":\"v\"}, and CSV with a line that names"
           + " the columns key and value. A field or column key_hex, key_base64, value_hex or"
-          + " value_base64 holds bytes. A file is read as a whole before the first entry is"
-          + " written.",
+          + " value_base64 holds bytes, and expire_at a time like 2030-01-31T12:00:00Z. It also"
+          + " reads the output of etcdctl get -w json, and one object like {\"k\":\"v\"}.",
+      "All input is checked before the first entry is written. What is trimmed, merged or left out"
+          + " is reported.",
       "Exit code: 0 all is written, 1 it failed, 2 the file cannot be used."
     })
 public final class ImportCommand implements Callable<Integer> {
@@ -42,7 +43,7 @@ public final class ImportCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "json or csv; by default the content tells")
+      description = "json, csv or tsv; by default the content tells")
   private @Nullable FileFormat format;
 
   @Option(
@@ -62,25 +63,44 @@ public final class ImportCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Terminal terminal = Terminal.of(spec);
-    Source source = new Source(file.equals(STDIN) ? null : Path.of(file), charset, format);
-    Consumer<String> warnings = terminal::say;
-    if (source.isFile()) {
-      keySpace.check();
-      long[] entries = {0};
-      source.read("checking", warnings, entry -> entries[0]++);
-      if (entries[0] == 0) {
-        throw new InvalidInputException(file + " holds no entry");
-      }
-      warnings = said -> {}; // once is enough
+    int maxValueBytes = keySpace.maxValueBytes();
+    try (Source source = Source.open(file.equals(STDIN) ? null : Path.of(file), charset, format)) {
+      check(source, maxValueBytes, terminal);
+      write(source, maxValueBytes, terminal);
     }
+    return 0;
+  }
+
+  private static void check(Source source, int maxValueBytes, Terminal terminal) {
+    Notices notices = new Notices();
+    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST);
+    long[] entries = {0};
+    source.read(
+        "checking",
+        maxValueBytes,
+        notices,
+        (entry, place) -> {
+          entries[0]++;
+          seen.add(entry.key(), place);
+        });
+    notices.sentences(source.name()).forEach(terminal::say);
+    if (entries[0] == 0 && source.isFile()) {
+      throw new InvalidInputException(source.name() + " holds no entry");
+    }
+  }
+
+  private void write(Source source, int maxValueBytes, Terminal terminal) {
     try (KeySpace to = keySpace.toWrite()) {
       Loading loading = new Loading(to);
       try {
-        source.read("importing", warnings, loading);
+        source.read("importing", maxValueBytes, new Notices(), loading);
         loading.finish();
       } catch (InvalidInputException | InvalidArgumentException | KvException e) {
         throw new KvException(
             e.getMessage() + " (" + loading.settle() + " entries before it were written)", e);
+      }
+      if (loading.expired() > 0) {
+        terminal.say(loading.expired() + " entries were left out, because they have expired");
       }
       if (json) {
         terminal.print(new JsonObject().put("entries", loading.written()).toString());
@@ -88,6 +108,5 @@ public final class ImportCommand implements Callable<Integer> {
         terminal.say("imported " + loading.written() + " entries");
       }
     }
-    return 0;
   }
 }

@@ -2,15 +2,16 @@
 package io.kvorum.cli.transfer;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.data.Written;
+import io.kvorum.fsm.interpret.LogTime;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -25,29 +26,37 @@ final class Loading implements EntryVisitor {
   private static final int BATCH_BYTES = 1 << 20;
   private static final int MOST_UNDER_WAY = 4;
 
+  /** A replica takes a timestamp some 800 years ahead for nanoseconds, and refuses it. */
+  private static final long FAR_MILLIS = Duration.ofDays(500 * 365).toMillis();
+
   /** A commit that is not known to be durable yet. */
   private record Sent(Set<ByteBuffer> keys, CompletableFuture<Commit> write) {}
 
   private final KeySpace keys;
   private final Deque<Sent> underWay = new ArrayDeque<>();
-  private Map<ByteBuffer, Mutation> batch = new LinkedHashMap<>();
+  private Map<ByteBuffer, Mutation.Put> batch = new LinkedHashMap<>();
   private int batchBytes;
   private long written;
+  private long expired;
 
   Loading(KeySpace keys) {
     this.keys = keys;
   }
 
   @Override
-  public void visit(KeyValue entry) {
+  public void visit(Mutation.Put entry, Place place) {
+    int bytes = entry.key().length + entry.value().length;
+    if (batch.size() == BATCH_ENTRIES || batchBytes + bytes > BATCH_BYTES) {
+      send();
+    }
     ByteBuffer key = ByteBuffer.wrap(entry.key());
     while (underWay.stream().anyMatch(sent -> sent.keys().contains(key))) {
       awaitFirst(); // commits that are under way together have no order
     }
-    batch.put(key, new Mutation.Put(entry.key(), entry.value(), 0));
-    batchBytes += entry.key().length + entry.value().length;
-    if (batch.size() == BATCH_ENTRIES || batchBytes >= BATCH_BYTES) {
-      send();
+    batch.put(key, entry);
+    batchBytes += bytes;
+    if (bytes > BATCH_BYTES) {
+      finish(); // a long value has a commit of its own, and no second one is held in memory
     }
   }
 
@@ -55,9 +64,25 @@ final class Loading implements EntryVisitor {
     if (underWay.size() == MOST_UNDER_WAY) {
       awaitFirst();
     }
-    underWay.add(new Sent(batch.keySet(), keys.write(new ArrayList<>(batch.values()))));
+    long now = keys.millis(); // after the wait: a replica refuses an expiry that is long over
+    int all = batch.size();
+    batch.values().removeIf(put -> put.expireAt() != 0 && millisLeft(put, now) <= 0);
+    expired += all - batch.size();
+    if (!batch.isEmpty()) {
+      List<Mutation> puts = batch.values().stream().map(put -> accepted(put, now)).toList();
+      underWay.add(new Sent(batch.keySet(), keys.write(puts)));
+    }
     batch = new LinkedHashMap<>();
     batchBytes = 0;
+  }
+
+  private static long millisLeft(Mutation.Put put, long now) {
+    return LogTime.millisOf(put.expireAt()) - now;
+  }
+
+  private static Mutation accepted(Mutation.Put put, long now) {
+    long left = millisLeft(put, now);
+    return left > FAR_MILLIS ? new Mutation.Put(put.key(), put.value(), 0, left) : put;
   }
 
   private void awaitFirst() {
@@ -68,9 +93,7 @@ final class Loading implements EntryVisitor {
 
   /** Writes the rest, and waits until everything is durable. */
   void finish() {
-    if (!batch.isEmpty()) {
-      send();
-    }
+    send();
     while (!underWay.isEmpty()) {
       awaitFirst();
     }
@@ -86,6 +109,11 @@ final class Loading implements EntryVisitor {
       }
     }
     return written;
+  }
+
+  /** How many entries it has left out, because their time was over. */
+  long expired() {
+    return expired;
   }
 
   /** How many entries are known to be durable. */

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.transfer;
 
-import io.kvorum.api.KeyValue;
-import io.kvorum.api.MvccStore;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Field;
 import io.kvorum.cli.text.InputText;
-import org.jspecify.annotations.Nullable;
+import io.kvorum.cli.text.JsonEntry;
+import io.kvorum.fsm.interpret.LogTime;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 
 /** Where an entry stands in a file, for messages. */
 record Place(String file, long line) {
@@ -31,16 +32,21 @@ record Place(String file, long line) {
     }
   }
 
-  KeyValue entry(byte @Nullable [] key, byte @Nullable [] value) {
-    if (key == null || key.length == 0) {
-      throw refused(key == null ? "there is no key" : "the key is empty");
+  /** The timestamp that a time stands for; 0, for never, if the text is blank. */
+  long expiry(String text) {
+    if (text.isBlank()) {
+      return 0;
     }
-    if (key.length > MvccStore.MAX_KEY_BYTES) {
-      throw refused("the key has " + key.length + " bytes, allowed are " + MvccStore.MAX_KEY_BYTES);
+    try {
+      String iso = text.strip().replace(' ', 'T');
+      // At least 1, for a time that is long over must not become "never".
+      return LogTime.ofMillis(Math.max(1, OffsetDateTime.parse(iso).toInstant().toEpochMilli()));
+    } catch (DateTimeParseException | ArithmeticException e) {
+      throw refused(
+          "the "
+              + JsonEntry.EXPIRY
+              + " is no time with a zone, such as 2030-01-31T12:00:00Z; leave it empty for an entry"
+              + " that never expires");
     }
-    if (value == null) {
-      throw refused("there is no value");
-    }
-    return new KeyValue(key, value);
   }
 }

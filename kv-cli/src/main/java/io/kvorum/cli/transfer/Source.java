@@ -6,58 +6,126 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.Progress;
 import java.io.BufferedReader;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.function.Consumer;
+import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with entries, or standard input.
- *
- * @param path null for standard input
- * @param charset null to find out
- * @param format null to find out
+ * A file with entries, which can be read again and again. Standard input and pipes are copied into
+ * a temporary file for that. One thread.
  */
-record Source(@Nullable Path path, @Nullable Charset charset, @Nullable FileFormat format) {
+final class Source implements AutoCloseable {
 
   private static final int LOOK_CHARS = 1 << 14;
 
-  /** Whether it can be read twice. */
+  private final String name;
+  private final FileChannel content;
+  private final boolean isFile;
+  private final @Nullable Charset charset;
+  private final @Nullable FileFormat format;
+
+  private Source(
+      String name,
+      FileChannel content,
+      boolean isFile,
+      @Nullable Charset charset,
+      @Nullable FileFormat format) {
+    this.name = name;
+    this.content = content;
+    this.isFile = isFile;
+    this.charset = charset;
+    this.format = format;
+  }
+
+  /**
+   * @param path null for standard input
+   * @param charset null to find out
+   * @param format null to find out
+   * @throws InvalidInputException if it cannot be read
+   */
+  static Source open(@Nullable Path path, @Nullable Charset charset, @Nullable FileFormat format) {
+    String name = path == null ? "standard input" : path.toString();
+    if (path != null && (!Files.exists(path) || Files.isDirectory(path))) {
+      throw new InvalidInputException("there is no file " + path);
+    }
+    try {
+      if (path != null && Files.isRegularFile(path)) {
+        return new Source(name, FileChannel.open(path), true, charset, format);
+      }
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+    try (InputStream in = path == null ? System.in : Files.newInputStream(path)) {
+      return new Source(name, copy(in), false, charset, format);
+    } catch (IOException e) {
+      throw new InvalidInputException(
+          name + " cannot be copied into a temporary file: " + DiskError.reason(e));
+    }
+  }
+
+  private static FileChannel copy(InputStream in) throws IOException {
+    FileChannel copy =
+        FileChannel.open(
+            Files.createTempFile("kv-import", ""),
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE,
+            StandardOpenOption.DELETE_ON_CLOSE);
+    try {
+      long unused = in.transferTo(Channels.newOutputStream(copy));
+      return copy;
+    } catch (IOException | RuntimeException e) {
+      copy.close();
+      throw e;
+    }
+  }
+
+  private static InvalidInputException unreadable(String name, IOException e) {
+    return new InvalidInputException(name + " cannot be read: " + DiskError.reason(e));
+  }
+
+  /** For messages. */
+  String name() {
+    return name;
+  }
+
+  /** False for standard input and pipes. */
   boolean isFile() {
-    return path != null && Files.isRegularFile(path);
+    return isFile;
   }
 
   /**
    * Reads all entries.
    *
    * @param task what is done with them, for the progress
-   * @param warnings takes what is left out
    * @throws InvalidInputException if it cannot be read, or naming the line that is wrong
    */
-  void read(String task, Consumer<String> warnings, EntryVisitor visitor) {
-    Path file = path;
-    String name = file == null ? "standard input" : file.toString();
-    if (file != null && (!Files.exists(file) || Files.isDirectory(file))) {
-      throw new InvalidInputException("there is no file " + file);
-    }
-    try (InputStream in = file == null ? System.in : Files.newInputStream(file);
-        Progress progress = new Progress(task, "bytes", isFile() ? Files.size(file) : -1);
-        BufferedReader text = InputText.open(new Counted(in, progress), charset)) {
-      if (isJson(text, name)) {
-        JsonLines.read(text, name, warnings, visitor);
+  void read(String task, int maxValueBytes, Notices notices, EntryVisitor visitor) {
+    Reading reading = new Reading(name, maxValueBytes, notices, visitor);
+    try (Progress progress = new Progress(task, "bytes", content.size())) {
+      BufferedReader text = text(progress);
+      if (isJson(text)) {
+        JsonLines.Shape shape = JsonLines.shape(text, reading);
+        JsonLines.read(text(progress), shape, reading);
       } else {
-        CsvFile.read(text, name, warnings, visitor);
+        CsvFile.read(text, reading);
       }
     } catch (IOException e) {
-      throw new InvalidInputException(name + " cannot be read: " + DiskError.reason(e));
+      throw unreadable(name, e);
     }
   }
 
-  private boolean isJson(BufferedReader text, String name) throws IOException {
+  private BufferedReader text(Progress progress) throws IOException {
+    return InputText.open(new FromStart(progress), charset);
+  }
+
+  private boolean isJson(BufferedReader text) throws IOException {
     if (format != null) {
       return format == FileFormat.JSON;
     }
@@ -79,27 +147,34 @@ record Source(@Nullable Path path, @Nullable Charset charset, @Nullable FileForm
     return next;
   }
 
-  /** Tells how much was read. */
-  private static final class Counted extends FilterInputStream {
+  @Override
+  public void close() {
+    try {
+      content.close();
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+  }
+
+  /** The content once more; it tells how much was read. Closing it leaves the file open. */
+  private final class FromStart extends InputStream {
 
     private final Progress progress;
     private long count;
 
-    Counted(InputStream in, Progress progress) {
-      super(in);
+    FromStart(Progress progress) {
       this.progress = progress;
     }
 
     @Override
     public int read() throws IOException {
-      int next = super.read();
-      count += next < 0 ? 0 : 1;
-      return next;
+      byte[] one = new byte[1];
+      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
     }
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
-      int read = super.read(bytes, offset, length);
+      int read = content.read(ByteBuffer.wrap(bytes, offset, length), count);
       if (read > 0) {
         count += read;
         progress.reached(count);

@@ -6,41 +6,67 @@ import io.kvorum.api.KvException;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
+import io.kvorum.fsm.interpret.LogTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Lays out the entries of one export, and counts them. One thread. */
 final class Unloading implements KeySpace.Visitor {
 
   private final EntryOutput out;
   private final boolean withoutLarge;
+  private final boolean withExpiries;
   private final Progress progress;
   private long written;
   private long left;
+  private long ofLibrary;
+  private long madeLasting;
+  private boolean lacksExpiries;
 
   /**
    * @param withoutLarge whether large values are left out; they are refused otherwise
    */
-  Unloading(EntryOutput out, boolean withoutLarge, Progress progress) {
+  Unloading(EntryOutput out, boolean withoutLarge, boolean withExpiries, Progress progress) {
     this.out = out;
     this.withoutLarge = withoutLarge;
+    this.withExpiries = withExpiries;
     this.progress = progress;
   }
 
   @Override
-  public boolean visit(KeyValue entry) {
-    if (entry.isLarge()) {
+  public boolean visit(KeyValue entry, long expireAt) {
+    if (LibraryKeys.include(entry.key())) {
+      ofLibrary++;
+    } else if (entry.isLarge()) {
       leaveOut(entry);
-      return true;
+    } else {
+      try {
+        out.add(entry, expiry(expireAt));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      progress.reached(++written);
     }
-    try {
-      out.add(entry);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    written++;
-    progress.reached(written);
     return true;
+  }
+
+  /* Null if none is to be written. */
+  private @Nullable Instant expiry(long expireAt) {
+    if (!withExpiries) {
+      madeLasting += expireAt > 0 ? 1 : 0;
+      lacksExpiries |= expireAt < 0;
+      return null;
+    }
+    if (expireAt < 0) {
+      throw new KvException(
+          "the member runs version 0.2.0, which does not tell expiries; upgrade it, or stop it and"
+              + " use --dir");
+    }
+    return expireAt == 0 ? null : Instant.ofEpochMilli(LogTime.millisOf(expireAt));
   }
 
   private void leaveOut(KeyValue entry) {
@@ -55,6 +81,28 @@ final class Unloading implements KeySpace.Visitor {
           null);
     }
     left++;
+  }
+
+  /** What the file lacks, apart from large values. */
+  List<String> warnings() {
+    List<String> all = new ArrayList<>();
+    if (ofLibrary > 0) {
+      all.add(
+          ofLibrary
+              + " entries were left out, because keys below "
+              + LibraryKeys.PREFIX
+              + " are locks");
+    }
+    if (madeLasting > 0) {
+      all.add(
+          madeLasting
+              + " entries expire, but will not once they are imported; --with-expiries keeps"
+              + " their times");
+    }
+    if (lacksExpiries) {
+      all.add("the member runs version 0.2.0 and tells no expiries; no imported entry will expire");
+    }
+    return all;
   }
 
   /** How many entries it has laid out. */

@@ -12,9 +12,14 @@
  *                "user/1","Ada"
  * </pre>
  *
+ * <p>The field or column {@code expire_at} is optional. It holds a time of ISO 8601 with a zone. An
+ * export writes it in UTC, rounded down to milliseconds. No field, null or an empty cell mean
+ * never. TSV is CSV with tabs for commas.
+ *
  * <p>A spreadsheet takes a cell that begins with {@code = + - @}, a tab or a carriage return for a
- * formula. Text cells like that get an apostrophe before them, and so do those that begin with an
- * apostrophe before such a character. An import takes it away.
+ * formula. Cells like that get an apostrophe before them, and so do those that begin with an
+ * apostrophe before such a character. An import takes it away, except from a cell that also ends
+ * with an apostrophe and is not quoted as in an export.
  */
 @NullMarked
 package io.kvorum.cli.transfer;

@@ -6,12 +6,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.api.KeyValue;
 import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.fsm.interpret.LogTime;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +27,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SourceTest {
 
   private static final Charset WINDOWS = Charset.forName("windows-1252");
+  private static final int MOST_BYTES = 1_000;
 
   @TempDir Path folder;
+  private List<String> said = List.of();
 
   @ParameterizedTest
   @ValueSource(
@@ -80,21 +83,178 @@ class SourceTest {
         .hasMessageContaining("line 3: the value has bytes that are not UTF-8");
   }
 
+  @Test
+  void whatIsTrimmedMergedOrDroppedIsReported() throws IOException {
+    assertThat(
+            read("key,value\nprompt,Name: \nindent,  two\nid,first\nid ,second\n\" q\", \" \"\n"))
+        .containsExactly("prompt=Name:", "indent=two", "id=first", "id=second", " q= ");
+    assertThat(said)
+        .containsExactly(
+            "file, lines 2, 3, 5: trimmed the spaces around a cell; between double quotes they stay",
+            "file, line 5: the key is repeated, and its last value stays");
+
+    assertThat(read("My list\n\nkey,,value,owner\na,x,1,me\nkvorum.lock/seat/a,,1,\n"))
+        .containsExactly("a=1");
+    assertThat(said)
+        .containsExactly(
+            "file: only keys and values are read, not owner, column 2",
+            "file, line 1: skipped, because the header comes later",
+            "file, line 5: left out, because keys below kvorum.lock/ are locks");
+
+    assertThat(
+            read(
+                "{\"key\":\"a\",\"value\":\"1\",\"ttl\":5,\"owner\":\"x\"}\n"
+                    + "{\"key\":\"b\",\"tags\":[1,{}],\"value\":\"2\"}"))
+        .containsExactly("a=1", "b=2");
+    assertThat(said).containsExactly("file: only keys and values are read, not ttl, owner, tags");
+
+    assertThat(read("key,value\n" + "a,1\n".repeat(9))).hasSize(9);
+    assertThat(said).singleElement().asString().contains("lines 3, 4, 5, 6, 7 and 3 more: ");
+    assertThat(read("key,value\nb,1\na,2\n")).hasSize(2);
+    assertThat(said).isEmpty();
+  }
+
+  @Test
+  void aPairOfApostrophesStaysAndAGuardGoes() throws IOException {
+    assertThat(read("key,value\nopt,'--verbose'\nmail,'@home'\n"))
+        .containsExactly("opt='--verbose'", "mail='@home'");
+    assertThat(said).isEmpty();
+    assertThat(read("key,value\n'+49,''=x\n")).containsExactly("+49='=x");
+    assertThat(said).singleElement().asString().contains("line 2: removed the apostrophe");
+    assertThat(read("\"key\",\"value\"\n\"a\",\"'-x'\"\n")).containsExactly("a=-x'");
+  }
+
+  @Test
+  void filesMayBeJoined() throws IOException {
+    String header = "\"key\",\"value\"\n";
+    for (String mark : List.of("", "\uFEFF")) {
+      assertThat(read(header + "\"a\",\"1\"\n" + mark + header + "\"b\",\"2\"\n"))
+          .containsExactly("a=1", "b=2");
+      assertThat(said).containsExactly("file, line 3: skipped, because it repeats the header");
+    }
+    assertThat(read(header + "\"a\",\"1\"\n" + header + "\"z\",\"2\"\n"))
+        .as("an export with such an entry")
+        .containsExactly("a=1", "key=value", "z=2");
+    assertThat(said).singleElement().asString().contains("line 3: looks like a header");
+    refused("key,value\na,1\nvalue,key\n2,b\n", "line 3: a further header names other columns");
+    refused("key,value\na,1\nkey_hex,value\n62,2\n", "line 3: a further header");
+  }
+
+  @Test
+  void theOutputOfEtcdctlAndAMapAreKnown() throws IOException {
+    String list =
+        """
+        [{"key":"L2E=","create_revision":2,"mod_revision":2,"version":1,"value":"OA==","lease":7},
+         {"key":"L2I=","create_revision":3,"mod_revision":3,"version":1}]""";
+    assertThat(read(list)).containsExactly("/a=8", "/b=");
+    assertThat(
+            read(
+                "{\"header\":{\"cluster_id\":12047918965583209921},\"kvs\":"
+                    + list
+                    + ",\"more\":true,\"count\":3}"))
+        .containsExactly("/a=8", "/b=");
+    assertThat(said)
+        .containsExactly(
+            "file: only keys and values are read, not create_revision, mod_revision, version, lease",
+            "file, line 2: an entry without a value gets an empty one",
+            "file, line 2: etcd says that it has more entries than this file");
+    assertThat(read("{\"header\":{\"revision\":1}}")).isEmpty();
+
+    assertThat(read("{\"a\":\"1\",\"kvs\":\"2\"}")).containsExactly("a=1", "kvs=2");
+    assertThat(said).containsExactly("file, line 1: the names of this object are taken as keys");
+    refused("{\"a\":\"1\",\n\"b\":{}}", "line 2: the value is no text");
+    refused(
+        "{\"id\":\"1\",\"name\":\"x\"}\n{\"id\":\"2\",\"name\":\"y\"}", "line 1: there is no key");
+    refused("{\"name\":\"a\",\"value\":\"1\"}", "line 1: there is no key");
+  }
+
+  @Test
+  void everyCharacterIsText() throws IOException {
+    assertThat(read("{\"key\":\"k\",\"value\":\"\\uFFFF\"}")).containsExactly("k=\uFFFF");
+    assertThat(read("key,value\n\uFFFF,\ud83c\udfff")).containsExactly("\uFFFF=\ud83c\udfff");
+  }
+
+  @Test
+  void anExpiryIsATimeWithAZone() throws IOException {
+    String expected = "a=1 until 2030-01-31T12:00:00.250Z";
+    assertThat(read("key,value,Expire At\na,1,2030-01-31 14:00:00.25+02:00\nb,2,\nc,3\n"))
+        .containsExactly(expected, "b=2", "c=3");
+    assertThat(
+            read(
+                """
+                {"key":"a","value":"1","expire_at":"2030-01-31T12:00:00.250Z"}
+                {"key":"b","value":"2","expire_at":null}
+                {"key":"c","value":"3","expire_at":"1970-01-01T00:00:00Z"}"""))
+        .containsExactly(expected, "b=2", "c=3 until 1970-01-01T00:00:00.001Z");
+    refused("key,value,expire_at\na,1,2030-01-31 12:00\n", "line 2: the expire_at is no time");
+    refused("{\"key\":\"a\",\"value\":\"1\",\"expire_at\":1900000000}", "the expire_at is no time");
+    refused("{\"key\":\"a\",\"value\":\"1\",\"expire_at\":{}}", "the expire_at is no time");
+  }
+
+  @Test
+  void limitsAreCheckedWithTheLine() throws IOException {
+    String most = "x".repeat(MOST_BYTES);
+    assertThat(read("key,value\na," + most)).hasSize(1);
+    assertThat(read("key,value_hex\na," + "78".repeat(MOST_BYTES))).containsExactly("a=" + most);
+    refused(
+        "key,value\na,1\nb,x" + most, "line 3: the value has 1001 bytes; a value may have 1000");
+    refused("\n{\"key\":\"a\",\"value\":\"x" + most + "\"}", "line 2: the value has 1001 bytes");
+    refused("key,value\n" + "k".repeat(65_537) + ",1", "line 2: the key has 65537 bytes");
+    String endless = most.repeat(2_000);
+    refused("key,value\na,1\nb,\"" + endless, "line 3: the row is too long");
+    refused("key,value\na,1" + ",".repeat(200_000), "line 2: the row has more than 100000 cells");
+    refused("\n{\"key\":\"a\",\"value\":\"" + endless + "\"}", "line 2: this is too long");
+    refused(endless, "no line names the columns");
+  }
+
+  @Test
+  void aSearchForRepeatedKeysSaysWhereItEnds() {
+    Notices notices = new Notices();
+    SeenKeys seen = new SeenKeys(notices, 2_000);
+    for (int i = 1; i <= 3_000; i++) {
+      seen.add(("k" + (10_000 + i)).getBytes(UTF_8), new Place("file", i));
+    }
+    assertThat(notices.sentences("file")).as("sorted").isEmpty();
+    seen.add("k10001".getBytes(UTF_8), new Place("file", 3_001));
+    seen.add("k12500".getBytes(UTF_8), new Place("file", 3_002));
+    assertThat(notices.sentences("file"))
+        .containsExactly(
+            "file, line 3001: the key is repeated, and its last value stays",
+            "file, line 3002: only the first 2000 keys were searched for a repetition");
+  }
+
   private void refused(String content, String why) {
     assertThatThrownBy(() -> read(content.getBytes(UTF_8), null))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining(why);
   }
 
-  private List<KeyValue> read(byte[] content, @Nullable Charset charset) throws IOException {
-    Path file = folder.resolve("file");
-    Files.write(file, content);
-    List<KeyValue> entries = new ArrayList<>();
-    new Source(file, charset, null).read("reading", warning -> {}, entries::add);
+  private List<String> read(String content) throws IOException {
+    return read(content.getBytes(UTF_8), null);
+  }
+
+  private List<String> read(byte[] content, @Nullable Charset charset) throws IOException {
+    List<String> entries = new ArrayList<>();
+    Notices notices = new Notices();
+    SeenKeys seen = new SeenKeys(notices, SeenKeys.MOST);
+    try (Source source = Source.open(Files.write(folder.resolve("file"), content), charset, null)) {
+      source.read(
+          "reading",
+          MOST_BYTES,
+          notices,
+          (put, place) -> {
+            seen.add(put.key(), place);
+            Instant end = Instant.ofEpochMilli(LogTime.millisOf(put.expireAt()));
+            entries.add(
+                entry(new String(put.key(), UTF_8), new String(put.value(), UTF_8))
+                    + (put.expireAt() == 0 ? "" : " until " + end));
+          });
+    }
+    said = notices.sentences("file");
     return entries;
   }
 
-  private static KeyValue entry(String key, String value) {
-    return new KeyValue(key.getBytes(UTF_8), value.getBytes(UTF_8));
+  private static String entry(String key, String value) {
+    return key + '=' + value;
   }
 }

@@ -31,6 +31,8 @@ record ReplicaReport(
     lines.put(
         "last_commit",
         last == 0 ? "none" : Instant.ofEpochMilli(LogTime.millisOf(last)).toString());
+    lines.put("clock", Instant.ofEpochMilli(state.clock().millis()).toString());
+    lines.put("max_value_bytes", String.valueOf(host.settings().storeOptions().maxValueBytes()));
     lines.put("feature_level", String.valueOf(FeatureLevel.of(state.store())));
     lines.put("history", Objects.toString(host.directory().identity().history(), "none"));
     lines.put("disk_low", String.valueOf(host.reserve().isLow()));

@@ -86,6 +86,11 @@ public final class Parts {
       return in.readByte() != 0;
     }
 
+    /** A flag at the end of a message, which earlier versions do not send. */
+    boolean addedFlag() throws IOException {
+      return !isAtEnd() && flag();
+    }
+
     public long number() throws IOException {
       return in.readLong();
     }

@@ -6,7 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.MvccCursor;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Commands;
@@ -28,8 +29,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 public final class RemoteCalls implements AutoCloseable {
 
   private static final Duration IDLE = Duration.ofMinutes(1);
-  private static final int PAGE_BYTES = 1 << 20;
-  private static final int PAGE_ENTRIES = 10_000;
 
   private final ReplicatedKv kv;
   private final BackupSource backups;
@@ -76,10 +75,10 @@ public final class RemoteCalls implements AutoCloseable {
   private ByteString carryOut(CallKind kind, Parts.Reader message) throws Exception {
     return switch (kind) {
       case STATUS -> status();
-      case GET -> new Parts.Writer().bytes(kv.get(message.present())).message();
+      case GET -> get(message.present(), message.addedFlag());
       case WRITE -> write(ByteString.copyFrom(message.present()));
       case ENTRIES -> entries(message);
-      case NEXT -> open.use(message.number(), MvccCursor.class, RemoteCalls::page);
+      case NEXT -> open.use(message.number(), Pages.class, Pages::next);
       case COPY -> copy();
       case PART -> {
         long number = message.number();
@@ -112,6 +111,27 @@ public final class RemoteCalls implements AutoCloseable {
     return ByteString.copyFromUtf8(lines.toString());
   }
 
+  private ByteString get(byte[] key, boolean takesLarge) {
+    try {
+      return new Parts.Writer().bytes(kv.get(key)).message();
+    } catch (LargeValueException e) {
+      if (!takesLarge) {
+        throw e;
+      }
+    }
+    Parts.Writer answer = new Parts.Writer().bytes(null);
+    LargeValue value = kv.openStream(key);
+    if (value == null) {
+      return answer.message(); // deleted meanwhile
+    }
+    try {
+      return answer.number(open.add(() -> new Pages.OfValue(value))).message();
+    } catch (RuntimeException | Error e) {
+      value.close();
+      throw e;
+    }
+  }
+
   private ByteString write(ByteString command) {
     List<Request> requests = Commands.decode(command).requests();
     if (requests.size() != 1 || !(requests.get(0) instanceof Request.Write write)) {
@@ -128,19 +148,14 @@ public final class RemoteCalls implements AutoCloseable {
   private ByteString entries(Parts.Reader message) throws IOException {
     boolean reverse = message.flag();
     KeyRange range = KeyRange.of(message.bytes(), message.bytes());
-    long number = open.add(() -> reverse ? kv.openReverseCursor(range) : kv.openCursor(range));
-    return new Parts.Writer().number(number).message();
-  }
-
-  private static ByteString page(MvccCursor cursor) {
-    Parts.Writer page = new Parts.Writer();
-    for (int i = 0; i < PAGE_ENTRIES && page.size() < PAGE_BYTES && cursor.next(); i++) {
-      boolean large = cursor.isLarge();
-      page.bytes(cursor.key())
-          .bytes(large ? new byte[0] : cursor.value())
-          .number(large ? cursor.valueLength() : -1);
-    }
-    return page.message();
+    boolean withExpiries = message.addedFlag();
+    long number =
+        open.add(
+            () ->
+                new Pages.OfEntries(
+                    reverse ? kv.openReverseCursor(range) : kv.openCursor(range), withExpiries));
+    Parts.Writer answer = new Parts.Writer().number(number);
+    return (withExpiries ? answer.flag(true) : answer).message();
   }
 
   private ByteString copy() throws IOException {

@@ -20,14 +20,17 @@ import io.kvorum.raft.peer.PeerLinks;
 import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.tls.Dialling;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -38,13 +41,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RemoteReplica implements AutoCloseable {
 
+  /** In the place of an expiry, from a replica of 0.2.0. */
+  public static final long UNKNOWN_EXPIRY = -1;
+
   private static final int LONGEST_ANSWER_BYTES = 300 << 20;
+
+  /** How a replica of 0.2.0 ends its refusal of a large value, which has no code of its own. */
+  private static final String LARGE_IN_0_2 = "read it with openStream";
 
   /** A checkpoint has two minutes to begin. */
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private final String address;
   private final PeerLinks links;
+  private final Function<Throwable, String> hint;
 
   /**
    * Connects with the first call.
@@ -56,17 +66,21 @@ public final class RemoteReplica implements AutoCloseable {
   }
 
   private RemoteReplica(String address, @Nullable UUID group, Dialling dialling) {
-    this(address, PeerLinks.to(address, group, dialling, LONGEST_ANSWER_BYTES, TIMEOUT));
+    this(
+        address,
+        PeerLinks.to(address, group, dialling, LONGEST_ANSWER_BYTES, TIMEOUT),
+        error -> TlsHint.of(dialling, error));
   }
 
-  private RemoteReplica(String address, PeerLinks links) {
+  private RemoteReplica(String address, PeerLinks links, Function<Throwable, String> hint) {
+    this.hint = hint;
     this.address = address;
     this.links = links;
   }
 
   /** A new checkpoint of another member, read over a replica's own links, which stay open. */
   public static CheckpointExport.Source checkpointOf(String member, PeerLinks links) {
-    return new RemoteReplica(member, links).checkpoint();
+    return new RemoteReplica(member, links, error -> "").checkpoint();
   }
 
   /**
@@ -88,7 +102,13 @@ public final class RemoteReplica implements AutoCloseable {
   /** What the replica tells of itself, by name. */
   public Map<String, String> status() {
     Map<String, String> status = new LinkedHashMap<>();
-    ask(CallKind.STATUS.begin())
+    ByteString answer;
+    try {
+      answer = ask(CallKind.STATUS.begin());
+    } catch (UnavailableException e) {
+      throw new UnavailableException(e.getMessage() + hint.apply(e), e.getCause());
+    }
+    answer
         .toStringUtf8()
         .lines()
         .forEach(
@@ -109,6 +129,39 @@ public final class RemoteReplica implements AutoCloseable {
     }
   }
 
+  /**
+   * The value of a key; null if there is none.
+   *
+   * @param loaded makes the result of a value that fits an array
+   * @param large makes the result of a large value; the stream is closed afterwards
+   */
+  public <T> @Nullable T get(
+      byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large) {
+    ByteString answer;
+    try {
+      answer = ask(CallKind.GET.begin().bytes(key).flag(true));
+    } catch (KvException e) {
+      if (String.valueOf(e.getMessage()).endsWith(LARGE_IN_0_2)) {
+        throw new KvException(
+            address + " runs version 0.2.0, which does not send large values; upgrade it", e);
+      }
+      throw e;
+    }
+    return read(
+            answer,
+            parts -> {
+              byte[] value = parts.bytes();
+              if (value != null || parts.isAtEnd()) {
+                return Optional.ofNullable(value).map(loaded);
+              }
+              long number = parts.number();
+              try (PagedStream in = new PagedStream(offset -> next(number), () -> done(number))) {
+                return Optional.of(large.apply(in));
+              }
+            })
+        .orElse(null);
+  }
+
   /** Writes all of it in one commit. */
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
     return send(
@@ -125,35 +178,41 @@ public final class RemoteReplica implements AutoCloseable {
 
   /** Takes entries; false ends the walk. */
   public interface Visitor {
-    boolean visit(KeyValue entry);
+    /**
+     * @param expireAt as a cursor tells it, or {@link RemoteReplica#UNKNOWN_EXPIRY}
+     */
+    boolean visit(KeyValue entry, long expireAt);
   }
+
+  private record Walk(long number, boolean withExpiries) {}
 
   /** Walks over a range, all of it as it was at one moment. */
   public void forEach(KeyRange range, boolean reverse, Visitor visitor) {
-    long number =
-        read(
-            ask(CallKind.ENTRIES.begin().flag(reverse).bytes(range.start()).bytes(range.end())),
-            Parts.Reader::number);
+    Parts.Writer call =
+        CallKind.ENTRIES.begin().flag(reverse).bytes(range.start()).bytes(range.end()).flag(true);
+    Walk walk = read(ask(call), parts -> new Walk(parts.number(), parts.addedFlag()));
     try {
       boolean goesOn = true;
       while (goesOn) {
-        ByteString page = ask(CallKind.NEXT.begin().number(number));
-        goesOn = !page.isEmpty() && read(page, parts -> visit(parts, visitor));
+        ByteString page = next(walk.number());
+        goesOn = !page.isEmpty() && read(page, parts -> visit(parts, walk, visitor));
       }
     } finally {
-      done(number);
+      done(walk.number());
     }
   }
 
-  private static boolean visit(Parts.Reader page, Visitor visitor) throws IOException {
+  private static boolean visit(Parts.Reader page, Walk walk, Visitor visitor) throws IOException {
     boolean goesOn = true;
     while (goesOn && !page.isAtEnd()) {
-      byte[] key = page.present();
-      byte[] value = page.present();
-      long large = page.number();
-      goesOn = visitor.visit(new KeyValue(key, value, large));
+      KeyValue entry = new KeyValue(page.present(), page.present(), page.number());
+      goesOn = visitor.visit(entry, walk.withExpiries() ? page.number() : UNKNOWN_EXPIRY);
     }
     return goesOn;
+  }
+
+  private ByteString next(long number) {
+    return ask(CallKind.NEXT.begin().number(number));
   }
 
   /**

@@ -172,7 +172,7 @@ public final class RunningGroup implements AutoCloseable {
         why = answer instanceof PeerAnswer.Refused refused ? reason(refused) : answer.toString();
       } catch (CompletionException e) {
         isSlow |= CompletionCause.of(e) instanceof TimeoutException;
-        why = CompletionCause.reason(e);
+        why = CompletionCause.reason(e) + TlsHint.of(dialling, e);
       } catch (UnavailableException e) {
         why = String.valueOf(e.getMessage());
       }

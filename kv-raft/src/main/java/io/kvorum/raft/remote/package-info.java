@@ -23,6 +23,17 @@
  * length of a large value, whose bytes are not sent, and -1 for any other. A number stands for
  * something that the replica keeps open for the caller: a cursor, or a checkpoint. It is closed
  * when the caller says so, or has not asked for anything of it for a minute.
+ *
+ * <p>From 0.3.0 on, two calls may end with a further byte, 1. A replica of 0.2.0 ignores the byte
+ * and answers as above.
+ *
+ * <pre>
+ *   call 2  get      bytes 1                  ->  bytes                       as above, or
+ *                                                 none number(8)              for a large value
+ *   call 5  next     number(8)                ->  byte*            its next bytes; nothing: the end
+ *   call 4  entries  reverse(1) bytes bytes 1 ->  number(8) 1
+ *   call 5  next     number(8)                ->  { bytes bytes large(8) expireAt(8) }
+ * </pre>
  */
 @NullMarked
 package io.kvorum.raft.remote;

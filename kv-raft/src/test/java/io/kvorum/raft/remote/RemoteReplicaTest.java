@@ -19,6 +19,8 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.peer.PeerAnswer;
+import io.kvorum.raft.peer.PeerLinks;
+import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.peer.Refusal;
 import io.kvorum.raft.tls.Dialling;
 import java.io.ByteArrayInputStream;
@@ -33,6 +35,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +46,8 @@ import org.junit.jupiter.api.io.TempDir;
 class RemoteReplicaTest {
 
   private static final byte[] LARGE = key("large");
+
+  private static final Duration PATIENCE = Duration.ofSeconds(50);
 
   @TempDir Path folder;
 
@@ -64,14 +70,14 @@ class RemoteReplicaTest {
       remote.forEach(
           KeyRange.all(),
           true,
-          entry -> {
+          (entry, expireAt) -> {
             unused(node.kv().delete(key("k1000"))); // is not seen: it is all of one moment
             return found.add(entry);
           });
       assertThat(found).hasSize(101).contains(KeyValue.large(LARGE, 3_000_000));
       assertThat(found.get(0).key()).isEqualTo(LARGE);
       found.clear();
-      remote.forEach(KeyRange.prefix(key("k")), false, entry -> !found.add(entry));
+      remote.forEach(KeyRange.prefix(key("k")), false, (entry, expireAt) -> !found.add(entry));
       assertThat(found).hasSize(1);
 
       Backup backup = remote.backup(folder.resolve("backups"));
@@ -85,6 +91,32 @@ class RemoteReplicaTest {
   }
 
   @Test
+  void callsOfVersion02GetTheAnswersOfThatVersion() throws IOException {
+    try (KvNode node = KvNode.open(folder.resolve("data"));
+        PeerLinks links = PeerLinks.to(addressOf(node), Dialling.PLAIN, 1 << 20, PATIENCE)) {
+      node.awaitLeader(Duration.ofSeconds(30));
+      unused(node.kv().put(key("k"), key("v"), Duration.ofDays(1)));
+      unused(node.kv().putStream(LARGE, new ByteArrayInputStream(new byte[3_000_000])));
+      String at = addressOf(node);
+      Function<Parts.Writer, ByteString> ask =
+          call ->
+              CallEffect.READS
+                  .result(at, links.ask(at, new PeerRequest.Call(call.message())))
+                  .join();
+
+      Parts.Reader opened =
+          new Parts.Reader(
+              ask.apply(CallKind.ENTRIES.begin().flag(false).bytes(null).bytes(LARGE)));
+      long number = opened.number();
+      assertThat(opened.isAtEnd()).isTrue();
+      assertThat(ask.apply(CallKind.NEXT.begin().number(number)))
+          .isEqualTo(new Parts.Writer().bytes(key("k")).bytes(key("v")).number(-1).message());
+      assertThatThrownBy(() -> ask.apply(CallKind.GET.begin().bytes(LARGE)))
+          .hasMessageContaining("is a large one");
+    }
+  }
+
+  @Test
   void anAddressWhereNobodyListensIsTold() {
     String address;
     try (KvNode node = KvNode.open(folder.resolve("data"))) {
@@ -94,7 +126,7 @@ class RemoteReplicaTest {
       assertThatThrownBy(remote::status)
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining(address)
-          .hasMessageContaining("refused");
+          .hasMessageEndingWith("refused");
       assertThatThrownBy(() -> remote.write(List.of(Mutation.delete(LARGE))).join())
           .as("a write that was never sent")
           .hasCauseInstanceOf(UnavailableException.class);

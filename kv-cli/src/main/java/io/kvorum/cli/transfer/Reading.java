@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.transfer;
+
+import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccStore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One pass over a file: the rules that hold for an entry in any format.
+ *
+ * @param file its name, for messages
+ * @param maxValueBytes of the group that gets the entries
+ */
+record Reading(String file, int maxValueBytes, Notices notices, EntryVisitor visitor) {
+
+  Place at(long line) {
+    return new Place(file, line);
+  }
+
+  /**
+   * Checks an entry, and hands it on.
+   *
+   * @param expireAt 0 for never
+   */
+  void entry(Place place, byte @Nullable [] key, byte @Nullable [] value, long expireAt) {
+    if (key == null || key.length == 0) {
+      throw place.refused(key == null ? "there is no key" : "the key is empty");
+    }
+    if (key.length > MvccStore.MAX_KEY_BYTES) {
+      throw place.refused(
+          "the key has " + key.length + " bytes, allowed are " + MvccStore.MAX_KEY_BYTES);
+    }
+    if (value == null) {
+      throw place.refused("there is no value");
+    }
+    if (value.length > maxValueBytes) {
+      throw place.refused("the value has " + value.length + " bytes; " + limit());
+    }
+    if (LibraryKeys.include(key)) {
+      notices.add(place, "left out, because keys below " + LibraryKeys.PREFIX + " are locks");
+    } else {
+      visitor.visit(new Mutation.Put(key, value, expireAt), place);
+    }
+  }
+
+  /** For messages. */
+  String limit() {
+    return "a value may have " + maxValueBytes + " bytes (maxValueBytes)";
+  }
+}
