@@ -22,7 +22,10 @@ final class TlsHint {
           || cause instanceof UnresolvedAddressException) {
         return "";
       }
-      wasClosed |= cause instanceof StatusRuntimeException || cause instanceof StatusException;
+      wasClosed |=
+          cause instanceof StatusRuntimeException
+              || cause instanceof StatusException
+              || cause instanceof IllegalStateException; // of a call that has just been cancelled
     }
     return wasClosed && dialling == Dialling.PLAIN
         ? "; if it uses TLS, add --tls-cert, --tls-key and --tls-ca"

@@ -112,14 +112,20 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
     }
     if (certificates.isEmpty()) {
       throw new InvalidArgumentException(
-          what
-              + " "
-              + file
-              + " holds no certificate but a "
-              + parts.get(0).label()
-              + "; are the files given in the order certificate, key, authorities?");
+          what + " " + file + " " + insteadOfCertificate(parts.get(0).label()));
     }
     return certificates;
+  }
+
+  private static String insteadOfCertificate(String label) {
+    if (label.endsWith("CERTIFICATE REQUEST")) {
+      return "is a request for a certificate; name the one that the authority has issued for it";
+    } else if (label.equals("PKCS7")) {
+      return "is a PKCS#7 bundle; openssl pkcs7 -print_certs converts it";
+    }
+    return "holds no certificate but a "
+        + label
+        + "; are the files given in the order certificate, key, authorities?";
   }
 
   /* In the order that TLS wants, whatever the order in the file. */

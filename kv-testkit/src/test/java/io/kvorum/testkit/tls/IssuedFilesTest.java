@@ -3,6 +3,7 @@ package io.kvorum.testkit.tls;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -81,8 +82,39 @@ class IssuedFilesTest {
   @Test
   void eachKindOfKeyCompletesAHandshake() throws IOException {
     for (String kind : KINDS) {
-      assertThat(connects(kind, "kv.test")).as(kind).isTrue();
+      assertThat(connects(options(kind), "kv.test")).as(kind).isTrue();
     }
+  }
+
+  @Test
+  void aChainOfBothToolsCompletesAHandshake() throws IOException {
+    Path all = folder.resolve("all.pem");
+    for (String authorities : List.of("root.pem", "trusted.pem", "listed.pem")) {
+      assertThat(connects(TlsOptions.pem(all, all, folder.resolve(authorities)), "kv.test"))
+          .as(authorities)
+          .isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "root.pem, locked.key, root.pem, has a password",
+    "root.pem, locked-pkcs1.key, root.pem, has a password",
+    "leaf.p12, leaf.p12, root.pem, is a key store",
+    "root.pem, rsa.key, trust.jks, is a key store",
+    "root.der, rsa.key, root.pem, binary certificate",
+    "root.pem, rsa.key, root.p7b, openssl pkcs7 -print_certs",
+    "leaf.csr, secp384r1.key, root.pem, is a request for a certificate",
+    "leaf.pem, secp384r1.key, root.pem, was issued by \"CN=middle\""
+  })
+  void otherFilesOfTheToolsAreRefusedWithTheCause(
+      String certificate, String key, String authorities, String why) {
+    assertThatThrownBy(
+            () ->
+                TlsOptions.pem(
+                    folder.resolve(certificate), folder.resolve(key), folder.resolve(authorities)))
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContaining(why);
   }
 
   @ParameterizedTest
@@ -91,13 +123,17 @@ class IssuedFilesTest {
     "kv.test., true",
     "orders_kv_1, true",
     "orders_kv_1., true",
+    "kv.1st, true",
+    "kv-, true",
+    "3f2a, true",
+    "kv.2nd, false",
     "[::1], true",
     "orders_kv_2, false",
     "other.test., false"
   })
   void unusualHostNamesAreCompared(String host, boolean fits) throws IOException {
     assertThat(options("prime256v1").transport().tls().flaw(host).isEmpty()).isEqualTo(fits);
-    assertThat(connects("prime256v1", host)).isEqualTo(fits);
+    assertThat(connects(options("prime256v1"), host)).isEqualTo(fits);
   }
 
   /** The seed repeats the damage. The keys are new in each run, so a failure shows the file. */
@@ -147,8 +183,8 @@ class IssuedFilesTest {
   }
 
   /* To a server on loopback that is taken for this host. */
-  private static boolean connects(String kind, String host) throws IOException {
-    Transport transport = options(kind).allowJoin().transport();
+  private static boolean connects(TlsOptions options, String host) throws IOException {
+    Transport transport = options.allowJoin().transport();
     Server server =
         transport
             .secure(
