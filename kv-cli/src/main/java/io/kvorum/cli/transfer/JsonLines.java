@@ -18,6 +18,7 @@ import java.io.Writer;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,10 @@ final class JsonLines {
 
   /** Characters of a text beside two for each byte of a value; a key fits. */
   private static final int ROOM_BESIDE = 1 << 18;
+
+  /** Where the parser goes on to its own words for the place, or to its settings. */
+  private static final Pattern PARSER_TALK =
+      Pattern.compile(" \\(start marker at |: enable `| \\(not recognized as one");
 
   /** What the objects at the top of a file are. */
   enum Shape {
@@ -132,11 +137,8 @@ final class JsonLines {
     }
   }
 
-  /* Without the parser's own words for the place. */
   private static String why(JsonProcessingException e) {
-    String message = e.getOriginalMessage();
-    int place = message.indexOf(" (start marker at ");
-    return place < 0 ? message : message.substring(0, place);
+    return PARSER_TALK.split(e.getOriginalMessage(), 2)[0];
   }
 
   private Place place() {

@@ -7,10 +7,24 @@ import io.kvorum.cli.text.InputText;
 import io.kvorum.cli.text.JsonEntry;
 import io.kvorum.fsm.interpret.LogTime;
 import java.time.OffsetDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.DateTimeParseException;
+import java.time.format.ResolverStyle;
+import java.util.Locale;
 
 /** Where an entry stands in a file, for messages. */
 record Place(String file, long line) {
+
+  /** Its offset may be Z, +02, +0200 or +02:00. */
+  private static final DateTimeFormatter TIME =
+      new DateTimeFormatterBuilder()
+          .parseCaseInsensitive()
+          .append(DateTimeFormatter.ISO_LOCAL_DATE_TIME)
+          .parseLenient()
+          .appendOffset("+HH", "Z")
+          .toFormatter(Locale.ROOT)
+          .withResolverStyle(ResolverStyle.STRICT);
 
   InvalidInputException refused(String why) {
     return new InvalidInputException(file + ", line " + line + ": " + why);
@@ -40,7 +54,8 @@ record Place(String file, long line) {
     try {
       String iso = text.strip().replace(' ', 'T');
       // At least 1, for a time that is long over must not become "never".
-      return LogTime.ofMillis(Math.max(1, OffsetDateTime.parse(iso).toInstant().toEpochMilli()));
+      return LogTime.ofMillis(
+          Math.max(1, OffsetDateTime.parse(iso, TIME).toInstant().toEpochMilli()));
     } catch (DateTimeParseException | ArithmeticException e) {
       throw refused(
           "the "

@@ -77,6 +77,7 @@ class SourceTest {
     refused("{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":", "line 2: this is no JSON");
     assertThatThrownBy(() -> read("{".getBytes(UTF_8), null))
         .hasMessageEndingWith("expected close marker for Object");
+    assertThatThrownBy(() -> read("{\"key\":NaN}")).hasMessageEndingWith("token 'NaN'");
     refused("{\"key\":\"a\",\"value\":\"\\ud800\"}", "half of a character");
     assertThatThrownBy(() -> read("key,value\na,1\nb,\u00fc\n".getBytes(WINDOWS), null))
         .isInstanceOf(InvalidInputException.class)
@@ -186,6 +187,10 @@ class SourceTest {
                 {"key":"b","value":"2","expire_at":null}
                 {"key":"c","value":"3","expire_at":"1970-01-01T00:00:00Z"}"""))
         .containsExactly(expected, "b=2", "c=3 until 1970-01-01T00:00:00.001Z");
+    for (String time : List.of("17:30:00.25+0530", "10:00:00.25-02", "17:30:00.25+05:30")) {
+      assertThat(read("key,value,expire_at\na,1,2030-01-31T" + time)).containsExactly(expected);
+    }
+    refused("key,value,expire_at\na,1,2030-02-30T12:00Z\n", "line 2: the expire_at is no time");
     refused("key,value,expire_at\na,1,2030-01-31 12:00\n", "line 2: the expire_at is no time");
     refused("{\"key\":\"a\",\"value\":\"1\",\"expire_at\":1900000000}", "the expire_at is no time");
     refused("{\"key\":\"a\",\"value\":\"1\",\"expire_at\":{}}", "the expire_at is no time");
