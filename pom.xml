@@ -463,6 +463,7 @@
             <configuration>
               <doclint>all,-missing</doclint>
               <quiet>true</quiet>
+              <excludePackageNames>*.internal</excludePackageNames>
               <!-- The build needs no network for links. -->
               <detectJavaApiLink>false</detectJavaApiLink>
               <detectLinks>false</detectLinks>

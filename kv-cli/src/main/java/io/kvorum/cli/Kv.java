@@ -19,6 +19,7 @@ import io.kvorum.cli.demo.DemoFailedException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.groups.GroupsCommand;
 import io.kvorum.cli.large.MoveLargeCommand;
+import io.kvorum.cli.locks.LocksCommand;
 import io.kvorum.cli.member.AddCommand;
 import io.kvorum.cli.member.InitCommand;
 import io.kvorum.cli.member.MembersCommand;
@@ -75,6 +76,7 @@ import picocli.CommandLine.TypeConversionException;
       BackupsCommand.class,
       RestoreCommand.class,
       MoveLargeCommand.class,
+      LocksCommand.class,
       StatusCommand.class,
       ShellCommand.class,
       ReplicaCommand.class

@@ -15,9 +15,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockKeys {
 
-  private static final byte[] PREFIX = "kvorum.lock/".getBytes(UTF_8);
-  private static final byte[] SEAT_PREFIX = "kvorum.lock/seat/".getBytes(UTF_8);
-  private static final byte[] QUEUE_PREFIX = "kvorum.lock/queue/".getBytes(UTF_8);
+  /** What all keys of locks begin with. */
+  public static final String NAME = "kvorum.lock/";
+
+  private static final byte[] PREFIX = NAME.getBytes(UTF_8);
+  private static final byte[] SEAT_PREFIX = (NAME + "seat/").getBytes(UTF_8);
+  private static final byte[] QUEUE_PREFIX = (NAME + "queue/").getBytes(UTF_8);
 
   /** All keys of locks. */
   public static final KeyRange ALL = KeyRange.prefix(PREFIX);

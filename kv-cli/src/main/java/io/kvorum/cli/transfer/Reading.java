@@ -3,6 +3,7 @@ package io.kvorum.cli.transfer;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.internal.LockKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,8 +37,8 @@ record Reading(String file, int maxValueBytes, Notices notices, EntryVisitor vis
     if (value.length > maxValueBytes) {
       throw place.refused("the value has " + value.length + " bytes; " + limit());
     }
-    if (LibraryKeys.include(key)) {
-      notices.add(place, "left out, because keys below " + LibraryKeys.PREFIX + " are locks");
+    if (LockKeys.contains(key)) {
+      notices.add(place, "left out, because keys below " + LockKeys.NAME + " are locks");
     } else {
       visitor.visit(new Mutation.Put(key, value, expireAt), place);
     }

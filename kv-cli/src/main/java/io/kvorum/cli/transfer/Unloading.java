@@ -3,6 +3,7 @@ package io.kvorum.cli.transfer;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
+import io.kvorum.api.internal.LockKeys;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
@@ -39,7 +40,7 @@ final class Unloading implements KeySpace.Visitor {
 
   @Override
   public boolean visit(KeyValue entry, long expireAt) {
-    if (LibraryKeys.include(entry.key())) {
+    if (LockKeys.contains(entry.key())) {
       ofLibrary++;
     } else if (entry.isLarge()) {
       leaveOut(entry);
@@ -88,10 +89,7 @@ final class Unloading implements KeySpace.Visitor {
     List<String> all = new ArrayList<>();
     if (ofLibrary > 0) {
       all.add(
-          ofLibrary
-              + " entries were left out, because keys below "
-              + LibraryKeys.PREFIX
-              + " are locks");
+          ofLibrary + " entries were left out, because keys below " + LockKeys.NAME + " are locks");
     }
     if (madeLasting > 0) {
       all.add(
