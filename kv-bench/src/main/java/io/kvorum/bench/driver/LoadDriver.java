@@ -3,6 +3,7 @@ package io.kvorum.bench.driver;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -19,6 +20,7 @@ public final class LoadDriver {
   private final KeySpace keys;
   private final int threads;
   private final AtomicLong seeds;
+  private final Time time;
 
   /** Used again from round to round, and no reason to keep the JVM. */
   private final ExecutorService senders = Executors.newCachedThreadPool(LoadDriver::sender);
@@ -30,10 +32,15 @@ public final class LoadDriver {
    * @param seed of keys and values
    */
   public LoadDriver(Target target, KeySpace keys, int threads, long seed) {
+    this(target, keys, threads, seed, Time.REAL);
+  }
+
+  LoadDriver(Target target, KeySpace keys, int threads, long seed, Time time) {
     this.target = target;
     this.keys = keys;
     this.threads = threads;
     this.seeds = new AtomicLong(seed);
+    this.time = time;
   }
 
   /** Writes every key of the key space once, in batches if the target takes them. */
@@ -50,20 +57,25 @@ public final class LoadDriver {
   public RoundResult round(LoadCase load, double seconds) throws InterruptedException {
     target.beforeRound();
     int parts = Math.min(threads, load.inFlight());
-    long begin = System.nanoTime();
-    long end = begin + (long) (seconds * NANOS);
+    double interval = load.hasRate() ? NANOS * parts / load.perSecond() : 0;
     List<Loop> loops = new ArrayList<>();
     for (int i = 0; i < parts; i++) {
       int share = load.inFlight() / parts + (i < load.inFlight() % parts ? 1 : 0);
-      double interval = load.hasRate() ? NANOS * parts / load.perSecond() : 0;
-      long first = begin + (long) (i * interval / parts); // the parts take turns
       Requests requests = new Requests(load.workload(), keys, seeds.getAndIncrement());
-      loops.add(new Loop(target, requests, share, interval, first, end));
+      loops.add(new Loop(target, requests, share, interval, time));
     }
-    return run(loops, load).result(seconds);
+    long begin = time.nanos(); // building the loops is no part of the round
+    long end = begin + (long) (seconds * NANOS);
+    List<Callable<Tally>> runs = new ArrayList<>();
+    for (int i = 0; i < parts; i++) {
+      Loop loop = loops.get(i);
+      long first = begin + (long) (i * interval / parts); // the parts take turns
+      runs.add(() -> loop.run(first, end));
+    }
+    return run(runs, load).result(load, seconds);
   }
 
-  private Tally run(List<Loop> loops, LoadCase load) throws InterruptedException {
+  private Tally run(List<Callable<Tally>> loops, LoadCase load) throws InterruptedException {
     try {
       Tally sum = new Tally();
       for (Future<Tally> part : senders.invokeAll(loops)) {

@@ -4,20 +4,18 @@ package io.kvorum.bench.driver;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** One thread's part of a round. */
-final class Loop implements Callable<Tally> {
+final class Loop {
 
   private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Target target;
   private final Requests requests;
-  private final long begin;
-  private final long end;
+  private final Time time;
 
   /** Between two requests that are due; 0 in a closed loop, where one is due whenever one ends. */
   private final double intervalNanos;
@@ -27,32 +25,34 @@ final class Loop implements Callable<Tally> {
   private final Tally tally = new Tally();
   private int underWay;
   private long sent;
+  private long begin;
+  private long end;
 
-  /**
-   * A part of a round.
-   *
-   * @param begin when the first request is due, by {@link System#nanoTime}
-   * @param end when the round is over
-   */
-  Loop(Target target, Requests requests, int inFlight, double intervalNanos, long begin, long end) {
+  Loop(Target target, Requests requests, int inFlight, double intervalNanos, Time time) {
     this.target = target;
     this.requests = requests;
     this.intervalNanos = intervalNanos;
-    this.begin = begin;
-    this.end = end;
+    this.time = time;
     for (int i = 0; i < inFlight; i++) {
-      free.add(new Slot(ended));
+      free.add(new Slot(ended, time));
     }
   }
 
-  @Override
-  public Tally call() throws InterruptedException, TimeoutException {
+  /**
+   * Runs this part, once.
+   *
+   * @param begin when the first request is due
+   * @param end when the round is over
+   */
+  Tally run(long begin, long end) throws InterruptedException, TimeoutException {
+    this.begin = begin;
+    this.end = end;
     if (intervalNanos > 0) {
       open();
     } else {
       closed();
     }
-    long patience = System.nanoTime() + PATIENCE_NANOS;
+    long patience = time.nanos() + PATIENCE_NANOS;
     while (underWay > 0) {
       if (!takeUntil(patience)) {
         throw new TimeoutException(underWay + " requests did not end within a minute");
@@ -62,10 +62,13 @@ final class Loop implements Callable<Tally> {
   }
 
   private void closed() throws InterruptedException {
-    while (System.nanoTime() - end < 0) {
+    while (!free.isEmpty()) { // also in a thread that starts late
+      send(free.remove(), time.nanos());
+    }
+    while (time.nanos() - end < 0) {
       Slot slot = free.poll();
       if (slot != null) {
-        send(slot, System.nanoTime());
+        send(slot, time.nanos());
       } else {
         takeUntil(end);
       }
@@ -74,8 +77,8 @@ final class Loop implements Callable<Tally> {
 
   private void open() throws InterruptedException {
     long due = due();
-    while (due - end < 0 && System.nanoTime() - end < 0) {
-      Slot slot = System.nanoTime() - due < 0 ? null : free.poll();
+    while (due - end < 0 && time.nanos() - end < 0) {
+      Slot slot = time.nanos() - due < 0 ? null : free.poll();
       if (slot != null) {
         send(slot, due);
         due = due();
@@ -101,8 +104,8 @@ final class Loop implements Callable<Tally> {
   }
 
   /** Waits for one request to end, and takes all that have; false if none did until then. */
-  private boolean takeUntil(long time) throws InterruptedException {
-    Slot slot = ended.poll(time - System.nanoTime(), TimeUnit.NANOSECONDS);
+  private boolean takeUntil(long deadline) throws InterruptedException {
+    Slot slot = time.poll(ended, deadline);
     boolean any = slot != null;
     for (; slot != null; slot = ended.poll()) {
       take(slot);

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class Slot {
 
   private final Queue<Slot> ended;
+  private final Time time;
 
   // written by the slot's thread before the request is sent
   private long due;
@@ -21,13 +22,14 @@ final class Slot {
   private long endedAt;
   private @Nullable String error;
 
-  Slot(Queue<Slot> ended) {
+  Slot(Queue<Slot> ended, Time time) {
+    this.time = time;
     this.ended = ended;
   }
 
   void send(Request request, Target target, long due) {
     this.due = due;
-    this.sent = System.nanoTime();
+    this.sent = time.nanos();
     CompletableFuture<?> answer;
     try {
       answer = request.send(target);
@@ -37,7 +39,7 @@ final class Slot {
     CompletableFuture<?> unused =
         answer.whenComplete(
             (value, failure) -> {
-              endedAt = System.nanoTime();
+              endedAt = time.nanos();
               error = error(request, value, failure);
               ended.add(this);
             });

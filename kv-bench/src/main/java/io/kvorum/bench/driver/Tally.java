@@ -14,6 +14,8 @@ final class Tally {
   private final Histogram sinceDue = new Histogram(1, LONGEST_NANOS, DIGITS);
   private final Histogram sinceSent = new Histogram(1, LONGEST_NANOS, DIGITS);
   private long operations;
+  private long late;
+  private long overtimeNanos;
   private long errors;
   private long unsent;
   private @Nullable String firstError;
@@ -30,6 +32,9 @@ final class Tally {
     record(sinceSent, slot.ended() - slot.sent());
     if (slot.ended() - roundEnd <= 0) {
       operations++;
+    } else {
+      late++;
+      overtimeNanos = Math.max(overtimeNanos, slot.ended() - roundEnd);
     }
   }
 
@@ -43,15 +48,18 @@ final class Tally {
     sinceDue.add(other.sinceDue);
     sinceSent.add(other.sinceSent);
     operations += other.operations;
+    late += other.late;
+    overtimeNanos = Math.max(overtimeNanos, other.overtimeNanos);
     errors += other.errors;
     unsent += other.unsent;
     firstError = firstError == null ? other.firstError : firstError;
   }
 
-  RoundResult result(double seconds) {
+  RoundResult result(LoadCase load, double seconds) {
+    boolean isExtended = operations == 0 && !load.hasRate();
     return new RoundResult(
-        operations,
-        operations / seconds,
+        isExtended ? late : operations,
+        isExtended ? late / (seconds + overtimeNanos / 1e9) : operations / seconds,
         errors,
         firstError,
         unsent,

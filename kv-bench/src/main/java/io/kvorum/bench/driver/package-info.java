@@ -19,7 +19,8 @@
  *
  * <p><b>What counts:</b> a request counts as an operation if it ended without an error, with the
  * right number of entries, before the round was over. Latencies are of all that ended without an
- * error. Errors are counted apart, with the first one in words.
+ * error. Errors are counted apart, with the first one in words. A closed loop that is too short for
+ * a single operation is extended until its requests have ended, so a slow system has a rate too.
  */
 @NullMarked
 package io.kvorum.bench.driver;

@@ -9,10 +9,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
-/** Takes puts only; the test says what becomes of the n-th, counted from 0. */
+/** The test says what becomes of the n-th put, counted from 0. A get finds nothing. */
 final class FakeTarget implements Target {
 
   private final LongFunction<CompletableFuture<?>> outcome;
+  private final AtomicLong gets = new AtomicLong();
   final AtomicLong puts = new AtomicLong();
 
   FakeTarget(LongFunction<CompletableFuture<?>> outcome) {
@@ -40,7 +41,7 @@ final class FakeTarget implements Target {
 
   @Override
   public CompletableFuture<?> get(byte[] key) {
-    return CompletableFuture.completedFuture(null); // as if it had lost all keys
+    return outcome.apply(gets.getAndIncrement()).thenApply(answer -> null);
   }
 
   @Override
