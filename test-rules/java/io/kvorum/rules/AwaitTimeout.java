@@ -12,5 +12,7 @@ public final class AwaitTimeout implements BeforeAllCallback {
   @Override
   public void beforeAll(ExtensionContext context) {
     Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
+    // Else a wait fails with what any thread throws meanwhile, such as one of Ratis at a close.
+    Awaitility.doNotCatchUncaughtExceptionsByDefault();
   }
 }

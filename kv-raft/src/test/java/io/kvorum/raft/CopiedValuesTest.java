@@ -12,6 +12,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.rules.ShortTimeout;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,8 +45,18 @@ class CopiedValuesTest {
   @BeforeEach
   void start() {
     new Random(1).nextBytes(large);
-    node = KvNode.builder().dataDir(dir).retention(Duration.ofSeconds(1)).start();
+    open(Duration.ofHours(1));
+  }
+
+  private void open(Duration retention) {
+    node = KvNode.builder().dataDir(dir).retention(retention).start();
     kv = node.kv().withTimeout(Duration.ofSeconds(30));
+  }
+
+  /* Only after the transactions: a slow one would outlive its snapshot. */
+  private void collectSoon() {
+    node.close();
+    open(Duration.ofSeconds(1));
   }
 
   @AfterEach
@@ -68,6 +79,7 @@ class CopiedValuesTest {
     assertThat(kv.exists(bytes("incoming"))).isFalse();
     assertThat(kv.get(bytes("title"))).isEqualTo(SHORT);
     assertThat(read("photo")).isEqualTo(large);
+    collectSoon();
     long then = kv.put(bytes("later"), SHORT).timestamp();
     while (node.store().minRetainedTs() <= then) { // so that what nobody can read is deleted
       Thread.sleep(100);
@@ -78,11 +90,14 @@ class CopiedValuesTest {
 
   @Test
   void copiesDoNotExpireWithTheirSource() throws Exception {
-    kv.putStream(bytes("a"), new ByteArrayInputStream(large), Duration.ofSeconds(3));
-    kv.put(bytes("s"), SHORT, Duration.ofSeconds(3));
-    boolean copied =
-        kv.transact(tx -> tx.copy(bytes("a"), bytes("b")) && tx.copy(bytes("s"), bytes("t")));
-    assertThat(copied).isTrue();
+    ShortTimeout.untilEnough(
+        life -> {
+          kv.putStream(bytes("a"), new ByteArrayInputStream(large), life);
+          kv.put(bytes("s"), SHORT, life);
+          return kv.transact(
+              tx -> tx.copy(bytes("a"), bytes("b")) && tx.copy(bytes("s"), bytes("t")));
+        });
+    collectSoon();
     while (kv.exists(bytes("a")) || kv.exists(bytes("s"))) {
       Thread.sleep(100);
     }

@@ -16,10 +16,12 @@ import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.FaultyRoute.Fault;
+import io.kvorum.rules.ShortTimeout;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,7 +35,7 @@ class ExactlyOnceTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);
   private static final byte[] VALUE = "v".getBytes(UTF_8);
-  private static final Duration SHORT = Duration.ofMillis(300);
+
   private static final RequestOutcome NEVER = new RequestOutcome.NeverApplied();
   private static final RequestOutcome FORGOTTEN = new RequestOutcome.Forgotten();
 
@@ -130,8 +132,7 @@ class ExactlyOnceTest {
     RequestId id;
     RequestOutcome outcome;
     try (KvNode node = start()) {
-      route.next(Integer.MAX_VALUE, Fault.ANSWER_LOST);
-      id = inDoubt(() -> node.kv().withTimeout(SHORT).put(KEY, VALUE));
+      id = putInDoubt(node, Integer.MAX_VALUE, Fault.ANSWER_LOST);
       route.next(0, Fault.NONE);
       outcome = node.kv().outcomeOf(id);
       assertThat(outcome).isInstanceOf(RequestOutcome.Committed.class);
@@ -150,13 +151,16 @@ class ExactlyOnceTest {
   @Test
   void aWriteInDoubtThatWasRefusedIsToldWithItsReason() {
     try (KvNode node = start()) {
+      AtomicInteger others = new AtomicInteger();
       RequestId id =
-          inDoubt(
-              () ->
+          timedOut(
+              timeout ->
                   node.kv()
-                      .withTimeout(SHORT)
+                      .withTimeout(timeout)
                       .transact(
                           transaction -> {
+                            route.next(0, Fault.NONE);
+                            others.incrementAndGet();
                             byte[] unused = transaction.get(KEY);
                             var other =
                                 CompletableFuture.supplyAsync(() -> node.kv().put(KEY, VALUE));
@@ -170,15 +174,14 @@ class ExactlyOnceTest {
       assertThat(outcome).isInstanceOf(RequestOutcome.Refused.class);
       assertThat(((RequestOutcome.Refused) outcome).reason())
           .isInstanceOf(WriteConflictException.class);
-      assertThat(Versions.of(node.store(), KEY)).hasSize(1);
+      assertThat(Versions.of(node.store(), KEY)).hasSize(others.get());
     }
   }
 
   @Test
   void aWriteThatArrivesAfterItWasToldToBeNeverAppliedIsNotApplied() {
     try (KvNode node = start()) {
-      route.next(1, Fault.UNDER_WAY);
-      RequestId id = inDoubt(() -> node.kv().withTimeout(SHORT).put(KEY, VALUE));
+      RequestId id = putInDoubt(node, 1, Fault.UNDER_WAY);
       assertThat(node.kv().outcomeOf(id)).isEqualTo(NEVER);
       route.arrive().forEach(CompletableFuture::join);
       assertThat(node.kv().get(KEY)).isNull();
@@ -189,8 +192,7 @@ class ExactlyOnceTest {
   @Test
   void aWriteThatArrivesBeforeItIsAskedForIsCommitted() {
     try (KvNode node = start()) {
-      route.next(1, Fault.UNDER_WAY);
-      RequestId id = inDoubt(() -> node.kv().withTimeout(SHORT).put(KEY, VALUE));
+      RequestId id = putInDoubt(node, 1, Fault.UNDER_WAY);
       // Later writes of the session go past it and do not give it up.
       for (int i = 0; i < 20; i++) {
         Commit unused = node.kv().put("other".getBytes(UTF_8), VALUE);
@@ -211,15 +213,17 @@ class ExactlyOnceTest {
       long first = node.kv().put(KEY, VALUE).timestamp();
       Awaitility.await().until(() -> System.currentTimeMillis() > (first >>> 16) + 3_000);
       route.next(1, Fault.UNDER_WAY);
-      assertThatThrownBy(
-              () ->
-                  node.kv()
-                      .withTimeout(SHORT)
-                      .transact(
-                          tx -> {
-                            tx.put(KEY, KEY, tx.readTimestamp() + (2_000L << 16));
-                            return true;
-                          }))
+      assertThat(
+              ShortTimeout.failure(
+                  timeout ->
+                      node.kv()
+                          .withTimeout(timeout)
+                          .transact(
+                              tx -> {
+                                tx.put(KEY, KEY, tx.readTimestamp() + (2_000L << 16));
+                                return true;
+                              }),
+                  thrown -> route.left() == 0))
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining("nothing was written");
       assertThat(route.left()).isZero();
@@ -266,9 +270,8 @@ class ExactlyOnceTest {
   @Test
   void anOutcomeIsForgottenWhenTheSessionHasExpiredByTheTimeOfTheLog() {
     RequestId id;
-    try (KvNode node = start(Duration.ofSeconds(1))) {
-      route.next(Integer.MAX_VALUE, Fault.ANSWER_LOST);
-      id = inDoubt(() -> node.kv().withTimeout(SHORT).put(KEY, VALUE));
+    try (KvNode node = start(Duration.ofSeconds(4))) {
+      id = putInDoubt(node, Integer.MAX_VALUE, Fault.ANSWER_LOST);
     }
     route.next(0, Fault.NONE);
     try (KvNode node = start(Duration.ofSeconds(1))) {
@@ -286,8 +289,7 @@ class ExactlyOnceTest {
   void aQuestionForAWriteThatCannotBeIsRefused() {
     try (KvNode node = start()) {
       assertThat(node.kv().outcomeOf(new RequestId(1, 1))).isEqualTo(FORGOTTEN);
-      route.next(1, Fault.UNDER_WAY);
-      RequestId id = inDoubt(() -> node.kv().withTimeout(SHORT).put(KEY, VALUE));
+      RequestId id = putInDoubt(node, 1, Fault.UNDER_WAY);
       RequestId far = new RequestId(id.session(), 1_000_000);
       assertThatThrownBy(() -> node.kv().outcomeOf(far))
           .isInstanceOf(InvalidArgumentException.class)
@@ -307,6 +309,21 @@ class ExactlyOnceTest {
       writer.join();
       assertThat(node.kv().outcomeOf(id.join())).isEqualTo(NEVER);
     }
+  }
+
+  private RequestId putInDoubt(KvNode node, int times, Fault fault) {
+    return timedOut(
+        timeout -> {
+          route.next(times, fault);
+          node.kv().withTimeout(timeout).put(KEY, VALUE);
+        });
+  }
+
+  /* A write whose time is over before it is proposed is not in doubt. */
+  private static RequestId timedOut(Consumer<Duration> write) {
+    Throwable thrown = ShortTimeout.failure(write, e -> !(e instanceof UnavailableException));
+    assertThat(thrown).isInstanceOf(OutcomeUnknownException.class);
+    return ((OutcomeUnknownException) thrown).requestId().orElseThrow();
   }
 
   private static RequestId inDoubt(Runnable write) {

@@ -39,7 +39,7 @@ class ExpiryOverGroupsTest {
       node.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "m"));
       ReplicatedKv kv = node.groups().sharded();
       int written = 0;
-      for (int i = 0; i < TIMES; i++) {
+      for (int i = 0; i < TIMES || (written == 0 && i < 10 * TIMES); i++) {
         long put = kv.put(SEAT, new byte[] {1}, Duration.ofMillis(LIFE_MILLIS)).timestamp();
         long end = LogTime.after(put, LIFE_MILLIS);
         while (writesWhileItIsThere(kv)) {

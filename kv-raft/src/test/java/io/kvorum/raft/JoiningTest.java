@@ -2,13 +2,14 @@
 package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.rules.ShortTimeout;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,7 +31,7 @@ class JoiningTest {
           KvNode.builder()
               .dataDir(folder.resolve("joined"))
               .peer("joined", "127.0.0.1:" + ReservedPort.next())
-              .requestTimeout(Duration.ofSeconds(4))
+              .requestTimeout(Duration.ofSeconds(16))
               .join("127.0.0.1:" + silent.getLocalPort() + "," + address)
               .start()) {
         assertThat(joined.failure()).isEmpty();
@@ -47,9 +48,13 @@ class JoiningTest {
           KvNode.builder()
               .dataDir(folder)
               .peer("joined", "127.0.0.1:" + ReservedPort.next())
-              .requestTimeout(Duration.ofSeconds(2))
               .join(deaf + "," + closed);
-      assertThatThrownBy(joins::start)
+      assertThat(
+              ShortTimeout.failure(
+                  timeout -> joins.requestTimeout(timeout).start(),
+                  thrown ->
+                      Stream.of(deaf + "=no answer", closed + "=")
+                          .allMatch(String.valueOf(thrown.getMessage())::contains)))
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining(deaf + "=no answer")
           .hasMessageContaining(closed + "=");

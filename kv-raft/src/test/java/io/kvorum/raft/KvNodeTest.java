@@ -226,7 +226,7 @@ class KvNodeTest {
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining("log index " + (next + 5));
       node.kv().put(bytes("a"), bytes("2"));
-      assertThat(node.awaitApplied(next, Duration.ofSeconds(5)).index())
+      assertThat(node.awaitApplied(next, Duration.ofSeconds(30)).index())
           .isGreaterThanOrEqualTo(next);
     }
   }

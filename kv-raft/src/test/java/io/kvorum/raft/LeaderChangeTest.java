@@ -3,13 +3,14 @@ package io.kvorum.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.FaultyRoute.Fault;
+import io.kvorum.rules.ShortTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -155,12 +156,13 @@ class LeaderChangeTest {
     KvNode leader = leader();
     KvNode follower = follower(leader);
     route(follower).next(Integer.MAX_VALUE, Fault.ANSWER_LOST);
-    RequestId id =
-        catchThrowableOfType(
-                OutcomeUnknownException.class,
-                () -> follower.kv().withTimeout(Duration.ofSeconds(3)).put(KEY, VALUE))
-            .requestId()
-            .orElseThrow();
+    Throwable thrown =
+        ShortTimeout.failure(
+            timeout -> follower.kv().withTimeout(timeout).put(KEY, VALUE),
+            e -> !(e instanceof UnavailableException));
+    assertThat(thrown).isInstanceOf(OutcomeUnknownException.class);
+    RequestId id = ((OutcomeUnknownException) thrown).requestId().orElseThrow();
+    Awaitility.await().until(() -> leader.kv().get(KEY) != null);
     nodes.remove(follower.id());
     follower.close();
     List<RequestOutcome> answers = new ArrayList<>();

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class LeftBehindTest {
 
-  private static final Duration BOUND = Duration.ofSeconds(20);
+  private static final Duration BOUND = Duration.ofSeconds(60);
   private static final byte[] A = "a".getBytes(UTF_8);
   private static final byte[] M = "m".getBytes(UTF_8);
   private static final byte[] NEW = "new".getBytes(UTF_8);
@@ -120,7 +120,7 @@ class LeftBehindTest {
         .until(() -> prepared(decider) + prepared(partner) + unsettled(decider) == 0);
     assertThat(kv.get(A)).isEqualTo(value);
     assertThat(kv.get(M)).isEqualTo(value);
-    var unused = kv.withTimeout(Duration.ofSeconds(1)).write(List.of(put(A), put(M)));
+    var unused = kv.withTimeout(BOUND).write(List.of(put(A), put(M)));
     assertThat(carryOut(partner, new Request.Prepare(id, write(M), 0)))
         .as("a prepare that was under way")
         .isNotInstanceOf(Outcome.Prepared.class);

@@ -90,19 +90,21 @@ class MovedKeysTest {
       var unused = kv.putAsync(numbered(i), bytes("value " + i));
     }
     kv.putStream(bytes("nlarge"), new ByteArrayInputStream(large));
-    kv.write(List.of(Mutation.put(bytes("nshort"), bytes("1"), Duration.ofSeconds(2))));
+    long written = kv.put(bytes("nshort"), bytes("1"), Duration.ofSeconds(2)).timestamp();
+    assertThat(kv.get(bytes("nshort"), ReadOptions.at(written))).isNotNull();
     kv.write(List.of(Mutation.put(bytes("nlong"), bytes("1"), Duration.ofHours(1))));
     kv.delete(bytes("n0007"));
-    List<KeyValue> before = kv.scan(KeyRange.all(), 10_000);
-    assertThat(before).hasSize(3_002);
+    List<KeyValue> lasting =
+        kv.scan(KeyRange.all(), 10_000).stream()
+            .filter(entry -> !text(entry.key()).equals("nshort"))
+            .toList();
+    assertThat(lasting).hasSize(3_001);
 
     move(UPPER, "b");
 
     assertThat(node.groups().routes().orElseThrow().groupOf(bytes("n"))).isEqualTo("b");
     Awaitility.await().atMost(PATIENCE).until(() -> kv.get(bytes("nshort")) == null);
-    assertThat(kv.scan(KeyRange.all(), 10_000))
-        .containsExactlyElementsOf(
-            before.stream().filter(entry -> !text(entry.key()).equals("nshort")).toList());
+    assertThat(kv.scan(KeyRange.all(), 10_000)).containsExactlyElementsOf(lasting);
     try (LargeValue value = kv.openStream(bytes("nlarge"))) {
       assertThat(Objects.requireNonNull(value).readAllBytes()).isEqualTo(large);
     }

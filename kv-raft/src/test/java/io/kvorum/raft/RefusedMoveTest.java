@@ -3,7 +3,6 @@ package io.kvorum.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
@@ -16,6 +15,7 @@ import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.server.Absence;
 import io.kvorum.raft.submit.Route;
+import io.kvorum.rules.ShortTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -145,7 +145,10 @@ final class RefusedMoveTest {
   /* The first attempt comes to the step, and those after it not so far. */
   private void tryToMove(String refusedFrom) {
     last = refusedFrom;
-    assertThatThrownBy(() -> node.groups().move(MOVED, "b", Duration.ofSeconds(1)))
+    assertThat(
+            ShortTimeout.failure(
+                timeout -> node.groups().move(MOVED, "b", timeout),
+                thrown -> refuses || !node.groups().underWay().isEmpty()))
         .isInstanceOf(UnavailableException.class);
     Awaitility.await()
         .atMost(PATIENCE)

@@ -12,8 +12,6 @@ import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.StoreFiles;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -52,18 +50,13 @@ final class UnfitReplicaTest {
 
   @BeforeEach
   void start() throws IOException {
-    InetAddress here = InetAddress.getLoopbackAddress();
-    try (ServerSocket one = new ServerSocket(0, 1, here);
-        ServerSocket two = new ServerSocket(0, 1, here);
-        ServerSocket three = new ServerSocket(0, 1, here)) {
-      group =
-          String.format(
-              Locale.ROOT,
-              "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d",
-              one.getLocalPort(),
-              two.getLocalPort(),
-              three.getLocalPort());
-    }
+    group =
+        String.format(
+            Locale.ROOT,
+            "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d",
+            ReservedPort.next(),
+            ReservedPort.next(),
+            ReservedPort.next());
     for (int i = 1; i <= 3; i++) {
       nodes.add(start(i, "n" + i));
     }

@@ -11,6 +11,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.remote.Parts;
+import io.kvorum.rules.ShortTimeout;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 final class FarMembersTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(20);
-  private static final Duration SHORT = Duration.ofMillis(300);
+
   private static final ByteString NUMBER = Problem.none().number(7).message();
 
   private final Timer timer = new Timer("n4");
@@ -83,7 +84,7 @@ final class FarMembersTest {
     for (String member : List.of("n1", "n2", "n3")) {
       says.put(member, Problem.answer(new StoreCorruptException("a damaged block", null), 0));
     }
-    assertThatThrownBy(() -> ask(SHORT))
+    assertThat(ShortTimeout.failure(this::ask, "a damaged block"))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("a damaged block")
         .hasCauseInstanceOf(StoreCorruptException.class);
@@ -91,7 +92,7 @@ final class FarMembersTest {
 
   @Test
   void aGroupThatIsSilentEndsTheQuestionAtItsDeadline() {
-    assertThatThrownBy(() -> ask(SHORT))
+    assertThat(ShortTimeout.failure(this::ask, "no answer"))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("no answer");
   }

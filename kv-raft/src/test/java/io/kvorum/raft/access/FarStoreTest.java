@@ -13,6 +13,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.remote.Parts;
+import io.kvorum.rules.ShortTimeout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -51,20 +52,30 @@ final class FarStoreTest {
 
   @Test
   void allPagesOfAScanShareTheDeadlineOfTheCall() {
-    CheckpointableStore ofCall = store.until(Deadline.after(Duration.ofMillis(300)));
-    assertThatThrownBy(() -> ofCall.scanAt(KeyRange.all(), Integer.MAX_VALUE, TS))
-        .isInstanceOf(UnavailableException.class);
-    assertThatThrownBy(() -> ofCall.scanRecords(KeyRange.all(), Integer.MAX_VALUE))
-        .isInstanceOf(UnavailableException.class);
-    assertThat(asked.get()).isGreaterThan(1);
+    ShortTimeout.untilEnough(
+        timeout -> {
+          asked.set(0);
+          CheckpointableStore ofCall = store.until(Deadline.after(timeout));
+          assertThatThrownBy(() -> ofCall.scanAt(KeyRange.all(), Integer.MAX_VALUE, TS))
+              .isInstanceOf(UnavailableException.class);
+          assertThatThrownBy(() -> ofCall.scanRecords(KeyRange.all(), Integer.MAX_VALUE))
+              .isInstanceOf(UnavailableException.class);
+          return asked.get() > 1;
+        });
   }
 
   @Test
   void whatACallHasOpenedLivesLonger() {
-    Deadline deadline = Deadline.after(Duration.ofMillis(500));
+    ShortTimeout.untilEnough(this::opensAndReadsLater);
+  }
+
+  private boolean opensAndReadsLater(Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
+    boolean isOpen = false;
     CheckpointableStore ofCall = store.until(deadline);
     try (MvccCursor cursor = ofCall.openCursor(KeyRange.all(), TS, false);
         RecordCursor records = ofCall.openRecords(KeyRange.all())) {
+      isOpen = true;
       await().until(deadline::hasPassed);
       for (int step = 0; step < 3; step++) {
         assertThat(cursor.next()).isTrue();
@@ -72,6 +83,11 @@ final class FarStoreTest {
       }
       assertThatThrownBy(() -> ofCall.openRecords(KeyRange.all()))
           .isInstanceOf(UnavailableException.class);
+    } catch (UnavailableException e) {
+      if (isOpen) {
+        throw e;
+      }
     }
+    return isOpen;
   }
 }

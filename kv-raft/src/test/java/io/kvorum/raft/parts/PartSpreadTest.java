@@ -10,6 +10,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.parts.PartSpread.Held;
 import io.kvorum.raft.server.Voters;
+import io.kvorum.rules.ShortTimeout;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
@@ -51,7 +52,12 @@ final class PartSpreadTest {
     nodes.gone.add("b");
     assertThat(store(1, Duration.ofSeconds(20)).holders()).containsExactlyInAnyOrder("a", "c");
     nodes.gone.add("c");
-    assertThatThrownBy(() -> store(2, SOON))
+    assertThat(
+            ShortTimeout.failure(
+                timeout -> store(2, timeout),
+                thrown ->
+                    String.valueOf(thrown.getMessage())
+                        .matches("(?s).*stored on \\[a].*b=connection refused.*")))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("stored on [a] and not on a majority")
         .hasMessageContaining("b=connection refused");

@@ -25,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
@@ -52,6 +53,7 @@ class PeerLinksTest {
   private static final ByteString DONE = PeerGrammar.encode(new PeerAnswer.Done());
 
   private String host = "127.0.0.1";
+  private long silenceMillis = SILENCE_MILLIS;
   private int port;
   private @Nullable Server server;
   private @Nullable PeerLinks links;
@@ -211,16 +213,17 @@ class PeerLinksTest {
 
   @Test
   void aRequestWithoutAnAnswerEndsItsConnection() throws Exception {
-    serve(this::later);
-    PeerLinks all = links(Duration.ofMillis(300));
+    AtomicBoolean answers = new AtomicBoolean(true);
+    serve(request -> answers.get() ? atOnce(request) : later(request));
+    PeerLinks all = links(Duration.ofSeconds(1));
+    untilAnswered(all); // the first connection of a JVM may take longer than the timeout
+    answers.set(false);
     CompletableFuture<PeerAnswer> silent = all.ask("b", PROBE);
     assertThatThrownBy(() -> get(silent)).hasCauseInstanceOf(TimeoutException.class);
     assertThat(all.unreachable()).containsOnlyKeys("b");
     next();
-    CompletableFuture<PeerAnswer> after =
-        await().until(() -> all.ask("b", PROBE), ask -> !ask.isCompletedExceptionally());
-    next().answer().complete(TERM);
-    assertThat(get(after)).isEqualTo(new PeerAnswer.Term(7, 8));
+    answers.set(true);
+    untilAnswered(all);
   }
 
   /* The link itself would wait for half a minute. */
@@ -250,7 +253,10 @@ class PeerLinksTest {
           }
           return later(request);
         });
+    silenceMillis = 3_000; // so long a probe may take
     PeerLinks all = links(Duration.ofSeconds(30));
+    untilAnswered(all);
+    probes.set(0);
     CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
     await()
         .until(
@@ -421,8 +427,7 @@ class PeerLinksTest {
                 RaftPeer.newBuilder().setId("a").setAddress("127.0.0.1:1").build(),
                 RaftPeer.newBuilder().setId("b").setAddress(host + ":" + port).build()));
     links =
-        new PeerLinks(
-            "a", group, Map::of, Dialling.PLAIN, LONGEST_MESSAGE, timeout, SILENCE_MILLIS);
+        new PeerLinks("a", group, Map::of, Dialling.PLAIN, LONGEST_MESSAGE, timeout, silenceMillis);
     return links;
   }
 

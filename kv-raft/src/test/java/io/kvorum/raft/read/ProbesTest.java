@@ -9,6 +9,7 @@ import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.server.Voters;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
@@ -78,11 +79,13 @@ class ProbesTest {
     assertThat(order).containsExactly("b", "c");
     answerOf("c").complete(TERM);
     assertThat(round.verdict())
-        .isCompletedWithValue(new Round.Confirmation(4, 700, Set.of("a", "c")));
+        .succeedsWithin(Duration.ofNanos(LONG_NANOS))
+        .isEqualTo(new Round.Confirmation(4, 700, Set.of("a", "c")));
   }
 
   @Test
   void theOthersAreAskedAtOnceWhenItFails() {
+    timer.close(); // so that only the failure has the others asked
     begin(Set.of("c"), LONG_NANOS);
     answerOf("c").completeExceptionally(new IOException("gone"));
     assertThat(asked).containsOnlyKeys("b", "c");

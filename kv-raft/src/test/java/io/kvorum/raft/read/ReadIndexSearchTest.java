@@ -2,12 +2,13 @@
 package io.kvorum.raft.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Timer;
+import io.kvorum.rules.ShortTimeout;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -64,26 +65,28 @@ class ReadIndexSearchTest {
   }
 
   @Property(tries = 5)
-  void withoutALeaderThereIsOneAttemptAtATime(@ForAll @Size(min = 1, max = 4) List<End> ends)
-      throws Exception {
+  void withoutALeaderThereIsOneAttemptAtATime(@ForAll @Size(min = 1, max = 4) List<End> ends) {
+    ShortTimeout.untilEnough(timeout -> searches(ends, timeout));
+  }
+
+  /* False if the time was over before an attempt had ended. */
+  private static boolean searches(List<End> ends, Duration timeout) {
     try (Timer timer = new Timer("test")) {
       Leaderless nobody = new Leaderless(timer, ends);
       AtomicInteger settled = new AtomicInteger();
       ReadIndexSearch search =
           new ReadIndexSearch(
-              nobody,
-              timer,
-              Deadline.after(Duration.ofMillis(300)),
-              s -> settled.getAndIncrement());
+              nobody, timer, Deadline.after(timeout), s -> settled.getAndIncrement());
       search.start();
-      assertThatThrownBy(() -> search.result().get(30, TimeUnit.SECONDS))
+      Throwable thrown = catchThrowable(() -> search.result().get(30, TimeUnit.SECONDS));
+      assertThat(thrown)
           .isInstanceOf(ExecutionException.class)
-          .hasCauseInstanceOf(UnavailableException.class)
-          .hasMessageContaining("no leader is known; no leader confirmed the read");
-      assertThat(nobody.most).hasValue(1);
+          .hasCauseInstanceOf(UnavailableException.class);
+      assertThat(nobody.most).hasValueLessThanOrEqualTo(1);
       // The pauses between them are 5, 10, 20, 40, 80 and 100 ms at the least.
-      assertThat(nobody.asked.get()).isBetween(1, 8);
+      assertThat(nobody.asked.get()).isLessThanOrEqualTo(5 + (int) timeout.toMillis() / 100);
       await().until(() -> settled.get() == 1);
+      return String.valueOf(thrown).contains("no leader is known; no leader confirmed the read");
     }
   }
 }

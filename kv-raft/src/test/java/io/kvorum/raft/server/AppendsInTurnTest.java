@@ -247,8 +247,8 @@ final class AppendsInTurnTest {
     InstallSnapshotRequestProto.Builder part = part(TERM - 1, at(TERM - 1, 7)).toBuilder();
     part.getSnapshotChunkBuilder().setRequestId("copy").setDone(true);
     CompletableFuture<InstallSnapshotReplyProto> answer = send(part.build());
+    Awaitility.await().untilAsserted(() -> assertThat(told).containsExactly("copy true"));
     assertWaits(answer);
-    assertThat(told).containsExactly("copy true");
     done.complete(null);
     assertThat(answer.get().getResult()).isEqualTo(InstallSnapshotResult.NOT_LEADER);
   }

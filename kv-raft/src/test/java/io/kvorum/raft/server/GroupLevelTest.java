@@ -18,6 +18,7 @@ import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.peer.PeerAnswer;
 import io.kvorum.raft.peer.Refusal;
+import io.kvorum.rules.ShortTimeout;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -85,8 +86,9 @@ final class GroupLevelTest {
     answers("n3", FIRST_RELEASE);
     others.put("n4", CompletableFuture.failedFuture(new IOException("away")));
     level.start();
-
-    assertThatThrownBy(() -> level.reach(2, Deadline.after(SOON)).join())
+    assertThat(
+            ShortTimeout.failure(
+                timeout -> level.reach(2, Deadline.after(timeout)).join(), "n3 runs version 0.1"))
         .cause()
         .isInstanceOfSatisfying(
             UpgradeIncompleteException.class,
