@@ -100,7 +100,7 @@ public final class BackupCommand implements Callable<Integer> {
 
   /* Without the last one beside it, a backup shares no file and is a whole one. */
   private void backUpUntil(AtomicBoolean isOver, KvNode node, Path folder) {
-    while (!isOver.get()) {
+    do {
       Backup unused = node.backup(folder);
       backups++;
       try {
@@ -108,7 +108,7 @@ public final class BackupCommand implements Callable<Integer> {
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-    }
+    } while (!isOver.get());
   }
 
   private CommandSpec spec() {

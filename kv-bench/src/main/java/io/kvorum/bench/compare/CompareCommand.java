@@ -85,6 +85,18 @@ public final class CompareCommand implements Callable<Integer> {
 
   @Spec private @Nullable CommandSpec spec;
 
+  private final int electionFactor;
+
+  /** The command. */
+  public CompareCommand() {
+    this(1);
+  }
+
+  /** For a test in which no request may fail: see {@link Place}. */
+  CompareCommand(int electionFactor) {
+    this.electionFactor = electionFactor;
+  }
+
   @Override
   public Integer call() {
     options.check();
@@ -167,7 +179,8 @@ public final class CompareCommand implements Callable<Integer> {
                     ports.subList(0, replicas),
                     ports.subList(replicas, 2 * replicas),
                     (long) mebibytes << 20,
-                    options.keys()),
+                    options.keys(),
+                    electionFactor),
                 options.threads(),
                 options.seed());
         Path log = results.resolve(system + "-" + name + ".log");

@@ -41,6 +41,11 @@ final class CommitAudit {
     acknowledged.put(key, commitTs);
   }
 
+  /** The highest timestamp that was acknowledged; 0 if none was. */
+  long newestAcknowledged() {
+    return acknowledged.values().stream().mapToLong(Long::longValue).max().orElse(0);
+  }
+
   /** A watch of everything has shown this. */
   void observe(CommitEvent event) {
     for (Change change : event.changes()) {

@@ -71,6 +71,8 @@ final class FailoverRun {
   /** Shows the audit what was committed since it was last called: history is kept for minutes. */
   private void observe() {
     String id = cluster.awaitLeader();
+    long newest = audit.newestAcknowledged();
+    long end = System.nanoTime() + RECOVERY.toNanos();
     List<CommitEvent> events;
     do {
       events = cluster.watch(id, KeyRange.all(), observed, WATCH_EVENTS, WATCH_PATIENCE);
@@ -78,7 +80,8 @@ final class FailoverRun {
         audit.observe(event);
         observed = event.commitTs();
       }
-    } while (!events.isEmpty());
+      // A slow watch is no loss: the acknowledged commits get more time than one poll.
+    } while (!events.isEmpty() || (observed < newest && System.nanoTime() - end < 0));
   }
 
   /** What became of all writes so far. */

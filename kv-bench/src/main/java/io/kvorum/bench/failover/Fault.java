@@ -23,7 +23,7 @@ enum Fault {
     void begin(ProcessCluster cluster, String leader) {
       cluster
           .process(leader)
-          .transferLeadership(cluster.others(leader).get(0), Duration.ofSeconds(10));
+          .transferLeadership(cluster.others(leader).get(0), Duration.ofMinutes(1));
     }
   },
   PAUSE_LEADER("leader paused for a second") {

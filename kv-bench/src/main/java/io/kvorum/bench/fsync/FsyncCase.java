@@ -89,14 +89,14 @@ record FsyncCase(SyncMode mode, int replicas, int writers) {
 
   private static long writeUntil(ReplicatedKv kv, long end, SplittableRandom random) {
     long count = 0;
-    while (System.nanoTime() - end < 0) {
+    do {
       byte[] key = new byte[KEY_BYTES];
       ByteBuffer.wrap(key).putLong(random.nextLong()).putLong(random.nextLong());
       byte[] value = new byte[VALUE_BYTES];
       random.nextBytes(value);
       kv.put(key, value);
       count++;
-    }
+    } while (System.nanoTime() - end < 0);
     return count;
   }
 }

@@ -110,12 +110,12 @@ final class MirrorRun {
     for (int i = 0; i < WRITERS; i++) {
       writers.add(putUntil(end, count));
     }
-    while (System.nanoTime() - end < 0) {
+    do {
       Commit commit = writer.put(key(0), 0L);
       long answered = System.nanoTime();
       mirror.await(commit.timestamp(), PATIENCE);
       delays.add(millisSince(answered));
-    }
+    } while (System.nanoTime() - end < 0);
     writers.forEach(CompletableFuture::join);
     return (count.get() + delays.size()) * 1_000 / millisSince(begun);
   }

@@ -11,9 +11,15 @@ import java.util.List;
  * @param clientPorts a second port for each, for a system whose clients need one
  * @param memoryBytes what a system may use that has such a setting; 0: its default
  * @param keys how many are loaded
+ * @param electionFactor by which the election timeouts of raw Ratis are longer; 1 in a measurement
  */
 public record Place(
-    int self, List<Integer> ports, List<Integer> clientPorts, long memoryBytes, int keys) {
+    int self,
+    List<Integer> ports,
+    List<Integer> clientPorts,
+    long memoryBytes,
+    int keys,
+    int electionFactor) {
 
   /** Where this replica listens. */
   public int port() {

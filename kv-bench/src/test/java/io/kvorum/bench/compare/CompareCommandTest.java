@@ -20,6 +20,9 @@ import picocli.CommandLine;
 @Tag("slow")
 final class CompareCommandTest {
 
+  /** Raw Ratis fails the requests of a leader that steps down, as one in a cold JVM may. */
+  private static final int ELECTION_FACTOR = 8;
+
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
 
@@ -88,7 +91,7 @@ final class CompareCommandTest {
   }
 
   private int run(String... arguments) {
-    return new CommandLine(new CompareCommand())
+    return new CommandLine(new CompareCommand(ELECTION_FACTOR))
         .setOut(new PrintWriter(out))
         .setErr(new PrintWriter(err))
         .execute(arguments);

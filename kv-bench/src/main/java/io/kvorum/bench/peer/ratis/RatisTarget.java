@@ -60,19 +60,19 @@ final class RatisTarget implements Target {
             .setServerId(peers.get(place.self()).getId())
             .setGroup(RaftGroup.valueOf(GROUP, peers))
             .setStateMachine(new EmptyStateMachine())
-            .setProperties(properties(place.port(), folder))
+            .setProperties(properties(place, folder))
             .build();
     server.start();
     division = server.getDivision(GROUP);
   }
 
   /** As Kvorum's replicas are set. */
-  private static RaftProperties properties(int port, Path folder) {
+  private static RaftProperties properties(Place place, Path folder) {
     RaftProperties raft = new RaftProperties();
-    GrpcConfigKeys.Server.setPort(raft, port);
+    GrpcConfigKeys.Server.setPort(raft, place.port());
     RaftServerConfigKeys.setStorageDir(raft, List.<File>of(folder.toFile()));
-    RaftServerConfigKeys.Rpc.setTimeoutMin(raft, millis(600));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(raft, millis(1_100));
+    RaftServerConfigKeys.Rpc.setTimeoutMin(raft, millis(600L * place.electionFactor()));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(raft, millis(1_100L * place.electionFactor()));
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(raft, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(raft, false);
     RaftServerConfigKeys.Log.setLogMetadataEnabled(raft, false);
