@@ -68,6 +68,7 @@ class NotesTest {
                   Notes.class.getName(),
                   "--kvorum.id=" + id,
                   "--kvorum.group=" + group,
+                  "--kvorum.request-timeout=60s",
                   "--server.port=" + port)
               .directory(dir.toFile())
               .redirectErrorStream(true)
@@ -125,12 +126,18 @@ class NotesTest {
   }
 
   private String leader() throws Exception {
-    for (String id : replicas.keySet()) {
-      if (get(id, "/actuator/health").body().contains("the replica leads")) {
-        return id;
-      }
-    }
-    throw new AssertionError("nobody leads");
+    List<String> leaders = new ArrayList<>();
+    await(
+        "a replica leads",
+        () -> {
+          for (String id : replicas.keySet()) {
+            if (get(id, "/actuator/health").body().contains("the replica leads")) {
+              leaders.add(id);
+            }
+          }
+          return !leaders.isEmpty();
+        });
+    return leaders.get(0);
   }
 
   private HttpResponse<String> get(String id, String path) throws Exception {
@@ -145,7 +152,7 @@ class NotesTest {
 
   private HttpRequest.Builder request(String id, String path) {
     return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + replicas.get(id).port() + path))
-        .timeout(Duration.ofSeconds(20));
+        .timeout(Duration.ofSeconds(90));
   }
 
   private static void await(String what, Callable<Boolean> condition) throws Exception {

@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * byte[] newest = kv.get(key); // linearizable, on whichever replica
  * kv.write(List.of(Mutation.put(key, value), Mutation.delete(oldKey))); // both or none
  * List<KeyValue> users = kv.scan(KeyRange.prefix(prefix), 100);
- * CompletableFuture<Commit> deleted = kv.withTimeout(Duration.ofSeconds(2)).deleteAsync(key);
+ * CompletableFuture<Commit> deleted = kv.withTimeout(Duration.ofMinutes(1)).deleteAsync(key);
  * }</pre>
  */
 public interface ReplicatedKv {

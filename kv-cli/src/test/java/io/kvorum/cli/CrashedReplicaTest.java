@@ -3,11 +3,14 @@ package io.kvorum.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.KvNode;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +35,10 @@ final class CrashedReplicaTest {
     Path crashed = folder.resolve("crashed");
     try (KvNode node = start(folder.resolve("n1"))) {
       Commit unused = node.kv().put(KEY, KEY);
-      copy(folder.resolve("n1"), crashed);
+      await("a copy during which no file goes")
+          .ignoreExceptionsMatching(
+              e -> e instanceof IOException || e instanceof UncheckedIOException)
+          .untilAsserted(() -> copy(folder.resolve("n1"), crashed));
     }
     Run missing = get(crashed);
     assertThat(missing.err())
@@ -56,6 +62,7 @@ final class CrashedReplicaTest {
 
   /* As a killed process leaves it. */
   private static void copy(Path from, Path to) throws IOException {
+    DurableFiles.deleteTree(to);
     List<Path> all;
     try (Stream<Path> paths = Files.walk(from)) {
       all = paths.toList();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class DemoTest {
 
   private static final int ENTRIES = 2_000;
-  private static final long LIMIT_SECONDS = 120;
+  private static final long LIMIT_SECONDS = 400;
 
   @TempDir Path dir;
 

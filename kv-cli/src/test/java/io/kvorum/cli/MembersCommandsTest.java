@@ -2,12 +2,15 @@
 package io.kvorum.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,6 +34,19 @@ final class MembersCommandsTest {
     addresses = FreePorts.choose(4).stream().map(port -> "127.0.0.1:" + port).toList();
   }
 
+  /* The first connection of a JVM may need more than a second to be refused. */
+  private static Run refusedConnection(String... command) {
+    for (int seconds = 1; ; seconds *= 2) {
+      Run run =
+          Run.of(
+              Stream.concat(Stream.of(command), Stream.of("--timeout=" + seconds))
+                  .toArray(String[]::new));
+      if (run.err().contains("connection refused") || seconds > 10) {
+        return run;
+      }
+    }
+  }
+
   private KvNode.Builder described(String id, int place) {
     return KvNode.builder().dataDir(folder.resolve(id)).peer(id, addresses.get(place));
   }
@@ -41,12 +57,17 @@ final class MembersCommandsTest {
     try (KvNode n1 = described("n1", 0).start();
         KvNode n2 = described("n2", 1).join(first).start()) {
       assertThat(Run.of("add", "n2", addresses.get(1), "--at", first).err()).isEmpty();
-      Run list = Run.of("members", "--at", addresses.get(3) + "," + addresses.get(1));
-      assertThat(list.err()).isEmpty();
-      assertThat(list.out().lines())
-          .containsExactly(
-              "n1  " + first + "  voter    leads",
-              "n2  " + addresses.get(1) + "  voter    follows");
+      await()
+          .untilAsserted(
+              () -> { // a busy machine may have moved leadership
+                n1.transferLeadership("n1", Duration.ofSeconds(30));
+                Run list = Run.of("members", "--at", addresses.get(3) + "," + addresses.get(1));
+                assertThat(list.err()).isEmpty();
+                assertThat(list.out().lines())
+                    .containsExactly(
+                        "n1  " + first + "  voter    leads",
+                        "n2  " + addresses.get(1) + "  voter    follows");
+              });
 
       try (KvNode n3 = described("n3", 2).join(first).start()) {
         Run replaced = Run.of("replace", "n2", "n3", addresses.get(2), "--at", addresses.get(1));
@@ -73,7 +94,7 @@ final class MembersCommandsTest {
       assertThat(other.code()).isEqualTo(FAILED);
       Run misnamed = Run.of("add", "n5", addresses.get(1), "--at", first);
       assertThat(misnamed.err()).contains("is named " + stranger.id());
-      Run absent = Run.of("add", "n3", addresses.get(2), "--at", first, "--timeout", "1");
+      Run absent = refusedConnection("add", "n3", addresses.get(2), "--at", first);
       assertThat(absent.err())
           .contains("replica n3 does not answer")
           .contains("connection refused");
@@ -96,7 +117,7 @@ final class MembersCommandsTest {
 
   @Test
   void a_group_that_does_not_answer_is_told_by_its_addresses() {
-    Run run = Run.of("members", "--at", addresses.get(0), "--timeout", "1");
+    Run run = refusedConnection("members", "--at", addresses.get(0));
     assertThat(run.code()).isEqualTo(FAILED);
     assertThat(run.err())
         .isEqualTo(

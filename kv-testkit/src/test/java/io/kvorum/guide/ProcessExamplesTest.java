@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The examples of replicas in processes of their own. */
-@Timeout(120)
+@Timeout(400)
 @Tag("slow")
 class ProcessExamplesTest {
 
@@ -71,7 +71,7 @@ class ProcessExamplesTest {
 
   @Test
   void aGroupWithFaults() {
-    List<String> settings = List.of("election=400-800");
+    List<String> settings = List.of("election=1000-2000");
     List<ReplicaHash> hashes = new ArrayList<>();
     // javadoc: RelayedHosts
     String program = ReplicaProgram.class.getName();

@@ -13,4 +13,9 @@ public final class StableLeader {
   public static void settings(KvNode.Builder builder) {
     builder.electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(4));
   }
+
+  /** For several groups in one JVM: with shorter timeouts, their candidates starve each other. */
+  public static void manyGroups(KvNode.Builder builder) {
+    builder.electionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2));
+  }
 }

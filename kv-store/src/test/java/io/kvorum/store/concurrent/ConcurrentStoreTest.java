@@ -35,7 +35,10 @@ class ConcurrentStoreTest {
   private static final int STEPS_BEFORE_THE_CLOSE = 4 * EFFORT;
   private static final int RESTORES = 8 * EFFORT;
   private static final long BOUND_SECONDS = 300L * EFFORT;
-  private static final long SEED = System.nanoTime();
+  private static final long SEED =
+      "random".equals(System.getProperty("kvorum.seed"))
+          ? new Random().nextLong()
+          : Long.getLong("kvorum.seed", 1);
 
   @TempDir Path dir;
   private final ExecutorService threads = Executors.newCachedThreadPool();

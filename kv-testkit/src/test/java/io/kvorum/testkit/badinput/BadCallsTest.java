@@ -2,6 +2,7 @@
 package io.kvorum.testkit.badinput;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KeyRange;
@@ -13,6 +14,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Transaction;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.badinput.BadInput;
 import io.kvorum.store.badinput.BadInputTable;
@@ -52,24 +54,24 @@ final class BadCallsTest {
 
   @BeforeAll
   static void start() {
-    open =
-        KvNode.builder()
-            .dataDir(folder.resolve("open"))
-            .storeOptions(StoreOptions.defaults().withMaxValueBytes(1_000))
-            .retention(Duration.ofSeconds(1))
-            .start();
+    // The messages name the watermark and the last commit, so both must stand still.
+    open = open(Duration.ofSeconds(1));
     open.kv().put(K, K);
+    await().until(() -> oldestReadable() > 0 && open.featureLevel() == FeatureLevel.NEWEST);
+    open.close();
+    open = open(Duration.ofDays(1));
+    assertThat(open.kv().get(K)).isEqualTo(K);
+    watermark = oldestReadable();
     closed = KvNode.open(folder.resolve("closed"));
     closed.close();
-    // The group writes nothing more by itself once the watermark has passed its last commit.
-    await().atMost(Duration.ofSeconds(30)).until(BadCallsTest::isAtRest);
   }
 
-  private static boolean isAtRest() throws InterruptedException {
-    long before = oldestReadable();
-    Thread.sleep(1_500);
-    watermark = oldestReadable();
-    return watermark > 0 && watermark == before;
+  private static KvNode open(Duration retention) {
+    return KvNode.builder()
+        .dataDir(folder.resolve("open"))
+        .storeOptions(StoreOptions.defaults().withMaxValueBytes(1_000))
+        .retention(retention)
+        .start();
   }
 
   private static long oldestReadable() {

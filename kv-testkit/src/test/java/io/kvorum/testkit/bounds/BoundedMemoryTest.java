@@ -27,7 +27,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 final class BoundedMemoryTest {
 
-  private static final int HEAP_MEBIBYTES = 144;
+  /*
+   * A follower that catches up gets appends of 17 MiB, the longest entry. It may hold four of them
+   * and its leader three, beside 16 MiB of log in each replica and 25 MiB of everything else.
+   */
+  private static final int HEAP_MEBIBYTES = 256;
+
   private static final Duration LIMIT = Duration.ofMinutes(10);
 
   @TempDir Path folder;

@@ -95,7 +95,8 @@ class AbsentReplicaTest {
     try (ServerSocket place = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
       Duration seen = Duration.ofSeconds(10);
       // Each look is two connections or more; there were 90 to 116, or 17 by the leader above.
-      assertThat(connections(place, seen)).isGreaterThanOrEqualTo(4 * seen.toSeconds());
+      // A busy machine may spoil one count; that leader would reach none.
+      await().until(() -> connections(place, seen), count -> count >= 4 * seen.toSeconds());
     }
   }
 

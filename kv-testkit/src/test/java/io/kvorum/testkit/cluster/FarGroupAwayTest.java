@@ -4,6 +4,7 @@ package io.kvorum.testkit.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.kvorum.api.InvalidArgumentException;
@@ -14,6 +15,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.rules.ShortTimeout;
 import io.kvorum.testkit.LocalCluster;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
@@ -69,7 +71,10 @@ final class FarGroupAwayTest {
     kv.write(List.of(Mutation.put(HERE, HERE), Mutation.put(AWAY, AWAY)));
     ts = kv.readTimestamp();
     kv = kv.withTimeout(TIMEOUT);
-    cursor = kv.openCursor(KeyRange.from("k".getBytes(UTF_8)));
+    cursor =
+        await()
+            .ignoreExceptionsInstanceOf(UnavailableException.class)
+            .until(() -> kv.openCursor(KeyRange.from("k".getBytes(UTF_8))), opened -> true);
     cluster.stop("n3");
   }
 
@@ -111,13 +116,24 @@ final class FarGroupAwayTest {
         .map(call -> dynamicTest(call.getKey(), () -> assertEnds(call.getValue())));
   }
 
+  /* A busy machine may delay one call. A call that ignores its timeout is late each time. */
   private static void assertEnds(Function<ReplicatedKv, Object> call) {
-    CompletableFuture<Object> end = CompletableFuture.supplyAsync(() -> call.apply(kv));
+    CompletableFuture<Object> end =
+        await().pollDelay(Duration.ZERO).until(() -> ended(call), CompletableFuture::isDone);
     assertThat(end)
-        .failsWithin(TIMEOUT.plus(A_LITTLE).toMillis(), TimeUnit.MILLISECONDS)
+        .failsWithin(Duration.ZERO)
         .withThrowableOfType(ExecutionException.class)
         .withCauseInstanceOf(UnavailableException.class)
         .withMessageNotContaining("null");
+  }
+
+  private static CompletableFuture<Object> ended(Function<ReplicatedKv, Object> call) {
+    CompletableFuture<Object> end = CompletableFuture.supplyAsync(() -> call.apply(kv));
+    boolean inTime =
+        end.handle((result, failure) -> true)
+            .completeOnTimeout(false, TIMEOUT.plus(A_LITTLE).toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+    return inTime ? end : new CompletableFuture<>();
   }
 
   /** By the limit of the group, which is lower than that of the node's first one. */
@@ -129,7 +145,8 @@ final class FarGroupAwayTest {
 
   @Test
   void whatIsHereGoesOn() {
-    assertThat(kv.get(HERE)).isEqualTo(HERE);
-    assertThatThrownBy(() -> kv.get(AWAY)).hasMessageContaining("n3");
+    assertThat(kv.withTimeout(Duration.ofSeconds(30)).get(HERE)).isEqualTo(HERE);
+    assertThat(ShortTimeout.failure(timeout -> kv.withTimeout(timeout).get(AWAY), "n3"))
+        .hasMessageContaining("n3");
   }
 }

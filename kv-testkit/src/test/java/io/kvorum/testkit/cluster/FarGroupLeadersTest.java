@@ -13,6 +13,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A group lives on three nodes. A fourth one uses it while its leader changes. */
-@Timeout(180)
+@Timeout(400)
 @Tag("slow")
 final class FarGroupLeadersTest {
 
@@ -39,7 +40,7 @@ final class FarGroupLeadersTest {
   private static final int WRITERS = 4;
   private static final int PROGRESS = 25;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration A_LITTLE = Duration.ofSeconds(3);
 
   @TempDir Path dir;
@@ -51,7 +52,7 @@ final class FarGroupLeadersTest {
   @Test
   void anotherNodeWritesAndReadsOn() {
     ExecutorService threads = Executors.newFixedThreadPool(WRITERS);
-    try (LocalCluster cluster = LocalCluster.start(dir, 4)) {
+    try (LocalCluster cluster = LocalCluster.start(dir, 4, StableLeader::manyGroups)) {
       ReplicatedKv kv = routed(cluster).withTimeout(TIMEOUT);
       List<CompletableFuture<Void>> writers = new ArrayList<>();
       for (int i = 0; i < WRITERS; i++) {

@@ -10,6 +10,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -34,7 +35,7 @@ final class GroupMadeAgainTest {
 
   @Test
   void itBeginsWhenNobodyHasItsOldData() {
-    try (LocalCluster cluster = LocalCluster.start(dir, 3)) {
+    try (LocalCluster cluster = LocalCluster.start(dir, 3, StableLeader::manyGroups)) {
       cluster.running().forEach(node -> add(cluster, node));
       KvNode n1 = cluster.node("n1");
       KvNode n2 = cluster.node("n2");

@@ -17,6 +17,7 @@ import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ final class GroupsTest {
   @Test
   void groupsHaveStoresOfTheirOwnAndComeBackWithTheNode() {
     List<Integer> ports;
-    try (LocalCluster cluster = LocalCluster.start(dir, 3)) {
+    try (LocalCluster cluster = LocalCluster.start(dir, 3, StableLeader::manyGroups)) {
       ports = cluster.ports();
       cluster.awaitKv().put(KEY, bytes("first"));
       for (String name : List.of("orders", "stock")) {
@@ -51,7 +52,7 @@ final class GroupsTest {
       }
       assertHeld(cluster);
     }
-    try (LocalCluster cluster = LocalCluster.reopen(dir, ports, builder -> {})) {
+    try (LocalCluster cluster = LocalCluster.reopen(dir, ports, StableLeader::manyGroups)) {
       cluster.awaitLeader();
       assertHeld(cluster);
       assertThat(cluster.node("n3").groups().get("stock").members()).hasSize(3);
@@ -60,7 +61,7 @@ final class GroupsTest {
 
   @Test
   void aGroupThatFailsLeavesTheOthersAlone() throws IOException {
-    try (LocalCluster cluster = LocalCluster.start(dir, 3)) {
+    try (LocalCluster cluster = LocalCluster.start(dir, 3, StableLeader::manyGroups)) {
       host(cluster, "orders");
       host(cluster, "stock");
       cluster.node("n2").groups().get("orders").awaitLeader(PATIENCE);
@@ -86,7 +87,7 @@ final class GroupsTest {
 
   @Test
   void aGroupThatFailsWhileItRunsLeavesTheOthersAlone() throws IOException {
-    try (LocalCluster cluster = LocalCluster.start(dir, 3)) {
+    try (LocalCluster cluster = LocalCluster.start(dir, 3, StableLeader::manyGroups)) {
       host(cluster, "orders");
       host(cluster, "stock");
       KvNode node = cluster.node("n1");

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -27,7 +28,7 @@ class HealthTest {
 
   @Test
   void aReplicaIsReadyAsLongAsThereIsAMajority() {
-    try (LocalCluster cluster = LocalCluster.start(dir, 3)) {
+    try (LocalCluster cluster = LocalCluster.start(dir, 3, StableLeader::settings)) {
       cluster.awaitLeader();
       await().until(() -> cluster.running().stream().allMatch(node -> node.ready().isYes()));
 

@@ -15,7 +15,7 @@ final class IdleLog {
     AtomicLong last = new AtomicLong(-1);
     Awaitility.await("the log rests")
         .during(idle)
-        .atMost(idle.plusSeconds(15))
+        .atMost(idle.plusSeconds(60))
         .until(() -> node.logBacklog().lastIndex(), index -> last.getAndSet(index) == index);
   }
 }

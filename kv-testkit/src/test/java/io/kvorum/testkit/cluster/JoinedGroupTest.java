@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class JoinedGroupTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
   private static final String ORDERS = "orders";
   private static final byte[] KEY = "k".getBytes(UTF_8);
   private static final byte[] VALUE = "held".getBytes(UTF_8);
@@ -54,7 +54,7 @@ final class JoinedGroupTest {
       node.awaitLeader(PATIENCE);
       KvGroup joining = node.groups().join(ORDERS);
 
-      ReplicatedKv kv = node.groups().sharded().withTimeout(TIMEOUT);
+      ReplicatedKv kv = node.groups().sharded().withTimeout(PATIENCE);
       assertThat(kv.get(KEY)).isEqualTo(VALUE);
       kv.put(KEY, KEY);
       assertThat(kv.scan(KeyRange.all(), 9)).hasSize(1);

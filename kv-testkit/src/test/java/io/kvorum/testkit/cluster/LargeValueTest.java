@@ -111,7 +111,7 @@ final class LargeValueTest {
   /** The writer is gone, so nobody aborts: what it has sent goes when its time is over. */
   @Test
   void whatAWriterThatWasClosedHasSentIsNeverVisibleAndGoes() {
-    try (LocalCluster cluster = LocalCluster.start(folder, 3, builder -> impatient(builder, 2))) {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3, builder -> impatient(builder, 8))) {
       cluster.awaitLeader();
       KvNode writer = cluster.awaitFollower();
       String id = writer.id();

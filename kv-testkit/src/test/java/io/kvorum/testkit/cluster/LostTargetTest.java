@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.PlantedCommands;
+import io.kvorum.rules.ShortTimeout;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
@@ -81,7 +82,7 @@ final class LostTargetTest {
     n2.groups().sharded().put(bytes("n"), bytes("1"));
     isMoverLost = mover.equals("n3");
     last = step;
-    tryToMove(n2, MOVED, "b", Duration.ofSeconds(2));
+    beginMove(n2, "b");
     assertThat(reached.await(30, TimeUnit.SECONDS)).isTrue();
     cluster.stop("n3");
     lost.countDown();
@@ -116,6 +117,14 @@ final class LostTargetTest {
   private static void add(LocalCluster cluster, String group, String home) {
     String member = home + "=" + cluster.address(home);
     var unused = cluster.node(home).groups().add(group, member).awaitLeader(PATIENCE);
+  }
+
+  private void beginMove(KvNode node, String group) {
+    ShortTimeout.untilEnough(
+        timeout -> {
+          tryToMove(node, MOVED, group, timeout);
+          return reached.getCount() == 0 || !node.groups().underWay().isEmpty();
+        });
   }
 
   private static void tryToMove(KvNode node, KeyRange keys, String group, Duration timeout) {
@@ -175,7 +184,7 @@ final class LostTargetTest {
     KvNode node = cluster.node("n2");
     node.groups().route(Routes.all("a").from(bytes("m"), "b"));
     node.groups().sharded().put(bytes("n"), bytes("1"));
-    tryToMove(node, MOVED, "a", Duration.ofSeconds(2));
+    beginMove(node, "a");
     assertThat(reached.await(30, TimeUnit.SECONDS)).isTrue();
     cluster.stop("n3");
     lost.countDown();

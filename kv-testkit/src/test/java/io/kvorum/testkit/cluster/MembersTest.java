@@ -11,9 +11,12 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
+import io.kvorum.rules.ShortTimeout;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.GeneratedValue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -133,17 +136,20 @@ class MembersTest {
     await()
         .atMost(PATIENCE)
         .until(() -> first.checkpoint(PATIENCE) != null && first.logBacklog().firstIndex() > 0);
-    KvNode second = start("n2", described("n2").join(addresses.get("n1")));
+    // A learner without room for the parts of a large value stays a learner.
+    await().atMost(PATIENCE).until(() -> first.featureLevel() >= Request.PARTS_LEVEL);
+    first.kv().putStream("large".getBytes(UTF_8), new GeneratedValue(1, 5 << 20).stream());
+    start("n2", described("n2").join(addresses.get("n1")).diskReserve(Long.MAX_VALUE / 2));
     GroupMember learner =
-        await()
-            .atMost(PATIENCE)
-            .pollInterval(Duration.ofMillis(1))
-            .until(() -> first.members().get("n2"), Objects::nonNull);
+        await().atMost(PATIENCE).until(() -> first.members().get("n2"), Objects::nonNull);
+
     assertThat(learner.role()).isEqualTo(GroupMember.Role.LEARNER);
     assertThat(learner.leads()).isFalse();
-    assertThatThrownBy(() -> first.removeMember("n2", Duration.ofMillis(1)))
+    assertThat(ShortTimeout.failure(timeout -> first.removeMember("n2", timeout), "being taken in"))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("n2 is just being taken in");
+    nodes.remove("n2").close();
+    KvNode second = start("n2", described("n2").join(addresses.get("n1")));
     awaitMembers("n1", "n2");
     assertThat(second.kv().withTimeout(PATIENCE).get(KEY)).hasSize(1 << 20);
   }

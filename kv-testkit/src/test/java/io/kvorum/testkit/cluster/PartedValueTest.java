@@ -3,7 +3,6 @@ package io.kvorum.testkit.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
@@ -17,6 +16,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.rules.ShortTimeout;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
@@ -147,7 +147,7 @@ final class PartedValueTest {
               .filter(id -> !id.equals(full) && !id.equals(leader.id()))
               .findFirst()
               .orElseThrow();
-      assertThatThrownBy(() -> leader.removeMember(leaving, Duration.ofSeconds(5)))
+      assertThat(ShortTimeout.failure(timeout -> leader.removeMember(leaving, timeout), "3 parts"))
           .isInstanceOf(UnavailableException.class)
           .hasMessageContaining(full + "=")
           .hasMessageContaining("3 parts of large values are still to be fetched");

@@ -25,13 +25,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A leader that the others cannot hear, and that does not know it yet. */
-@Timeout(180)
+@Timeout(400)
 @Tag("slow")
 class PartitionTest {
 
   private static final byte[] KEY = "k".getBytes(UTF_8);
   private static final Duration SHORT = Duration.ofMillis(300);
-  private static final Duration LONG = Duration.ofSeconds(10);
+  private static final Duration LONG = Duration.ofSeconds(60);
 
   @TempDir Path folder;
 
@@ -69,7 +69,7 @@ class PartitionTest {
       }
       hosts.heal();
       await()
-          .atMost(Duration.ofSeconds(30))
+          .atMost(LONG)
           .ignoreExceptionsMatching(KvException.class::isInstance)
           .untilAsserted(
               () ->
@@ -80,8 +80,8 @@ class PartitionTest {
 
   @Test
   void aWriteAtALeaderThatIsCutOffEndsAtItsDeadlineAndTheOthersGoOn() {
-    Duration min = Duration.ofMillis(500);
-    Duration max = Duration.ofSeconds(1);
+    Duration min = Duration.ofSeconds(1);
+    Duration max = Duration.ofSeconds(2);
     // javadoc: NamespaceHosts
     NamespaceHosts hosts = NamespaceHosts.create(3); // without a network: Hosts.loopback(3)
     try (ProcessCluster cluster = ProcessCluster.start(folder, hosts, min, max)) {

@@ -80,7 +80,7 @@ class ReplicaAwayTest {
       KvNode n1 = cluster.node("n1");
       cluster.stop("n2");
       assertThatThrownBy(() -> put(n1.kv().withTimeout(Duration.ofMillis(50))));
-      await().atMost(SOON).until(() -> n1.leader().isEmpty());
+      await().atMost(PATIENCE).until(() -> n1.leader().isEmpty());
       Thread.sleep(away.toMillis());
       KvNode unused = cluster.start("n2");
       put(n1.kv().withTimeout(SOON));

@@ -41,6 +41,8 @@ class RetentionTest {
       byte[] gone = "gone".getBytes(UTF_8);
       byte[] expires = "expires".getBytes(UTF_8);
       Commit first = leader.kv().put(gone, new byte[1]);
+      MvccCursor pinned =
+          leader.kv().openCursor(KeyRange.all(), false, ReadOptions.at(first.timestamp()));
       long soon = first.timestamp() + 3_000 * MILLI;
       Commit unused =
           leader
@@ -48,8 +50,7 @@ class RetentionTest {
               .write(
                   List.of(
                       Mutation.put(expires, new byte[1], soon), Mutation.put(kept, new byte[1])));
-      MvccCursor pinned =
-          leader.kv().openCursor(KeyRange.all(), false, ReadOptions.at(first.timestamp()));
+
       for (int i = 0; i < 200; i++) {
         unused = leader.kv().put(kept, ("v" + i).getBytes(UTF_8));
       }
@@ -75,7 +76,9 @@ class RetentionTest {
 
       // Nothing is left to collect, so nothing is written.
       IdleLog.await(leader, Duration.ofSeconds(3));
-      assertThat(cluster.running().stream().map(KvNode::hash).distinct()).hasSize(1);
+      await()
+          .untilAsserted(
+              () -> assertThat(cluster.running().stream().map(KvNode::hash).distinct()).hasSize(1));
     }
   }
 

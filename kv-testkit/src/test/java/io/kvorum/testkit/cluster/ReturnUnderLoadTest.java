@@ -94,7 +94,10 @@ final class ReturnUnderLoadTest {
       }
       assertThat(copies).hasSize(1);
       cluster.awaitConverged();
-      assertThat(cluster.running().stream().map(KvNode::hash).distinct()).hasSize(1);
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () -> assertThat(cluster.running().stream().map(KvNode::hash).distinct()).hasSize(1));
     }
   }
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class RoutesAloneTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
   private static final byte[] KEY = "key".getBytes(UTF_8);
 
   @TempDir Path dir;
@@ -39,7 +39,7 @@ final class RoutesAloneTest {
     try (LocalCluster cluster = LocalCluster.start(dir, 3)) {
       KvNode node = startAlone(cluster, true);
       node.groups().get("own").awaitLeader(PATIENCE);
-      ReplicatedKv kv = node.groups().sharded().withTimeout(TIMEOUT);
+      ReplicatedKv kv = node.groups().sharded().withTimeout(PATIENCE);
       assertThat(kv.get(KEY)).isEqualTo(KEY);
     }
   }

@@ -16,6 +16,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.PlantedCommands;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.Seeds;
+import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.history.AppendHistory;
 import io.kvorum.testkit.history.ListClient;
 import io.kvorum.testkit.history.Outcome;
@@ -232,8 +233,7 @@ class ShardedHistoryTest {
             dir,
             3,
             node -> {
-              // With shorter timeouts, twelve candidates in one busy JVM starve each other.
-              node.electionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2));
+              StableLeader.manyGroups(node);
               PlantedCommands.into(node, planted);
               PlantedCommands.clockBehind(node, starts.getAndIncrement() % 3 * clocksApart);
             })) {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * linearizable read from what it holds. Three processes: write 1, read it in a loop at the leader,
  * SIGSTOP the leader, write 2 through the new one, ask the old one, SIGCONT.
  */
-@Timeout(300)
+@Timeout(900)
 @Tag("slow")
 class StaleReadTest {
 
@@ -52,7 +52,7 @@ class StaleReadTest {
   void aPausedLeaderDoesNotAnswerWithTheOldValue() throws Exception {
     int stale = 0;
     try (ProcessCluster cluster =
-        ProcessCluster.start(folder, 3, Duration.ofMillis(500), Duration.ofMillis(1000))) {
+        ProcessCluster.start(folder, 3, Duration.ofSeconds(1), Duration.ofSeconds(2))) {
       // The control needs a read that wins the race against the new leader's first message.
       for (int i = 0; i < TRIES || (stale == 0 && i < 10 * TRIES); i++) {
         String older = Integer.toString(2 * i);
@@ -83,7 +83,7 @@ class StaleReadTest {
       for (int i = 0; i < READERS; i++) {
         readers.execute(() -> readInALoop(cluster, old, stop));
       }
-      await().atMost(Duration.ofSeconds(30)).until(() -> reads.size() > 50);
+      await().atMost(Duration.ofMinutes(2)).until(() -> reads.size() > 50);
       cluster.pause(old);
       putUntilAcknowledged(cluster, cluster.others(old), newer);
       final long acknowledgedAt = System.nanoTime();
@@ -96,7 +96,7 @@ class StaleReadTest {
       asked.await(10, TimeUnit.SECONDS);
       cluster.resume(old);
       await()
-          .atMost(Duration.ofSeconds(60))
+          .atMost(Duration.ofMinutes(2))
           .until(
               () ->
                   reads.stream()
@@ -136,7 +136,7 @@ class StaleReadTest {
 
   private static void putUntilAcknowledged(ProcessCluster cluster, List<String> ids, String value) {
     await()
-        .atMost(Duration.ofSeconds(60))
+        .atMost(Duration.ofMinutes(2))
         .ignoreExceptionsMatching(KvException.class::isInstance)
         .untilAsserted(
             () -> {

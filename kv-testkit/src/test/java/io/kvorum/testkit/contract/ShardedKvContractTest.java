@@ -9,6 +9,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +45,7 @@ class ShardedKvContractTest {
 
   @BeforeAll
   static void start() {
-    cluster = LocalCluster.start(folder, 3);
+    cluster = LocalCluster.start(folder, 3, StableLeader::manyGroups);
     for (String group : GROUPS) {
       for (KvNode node : cluster.running()) {
         var unused = node.groups().add(group, cluster.group());

@@ -88,7 +88,7 @@ final class GroupChild {
             .fsmSyncMode(mode)
             .uploadTimeToLive(UPLOAD_LIMIT) // and parts are looked at ten times as often
             .diskReserve(DISK_RESERVE) // the disk that is shut down is a small one
-            .electionTimeout(Duration.ofMillis(150), Duration.ofMillis(300))
+            .electionTimeout(Duration.ofMillis(400), Duration.ofMillis(800))
             .checkpointEvery(CHECKPOINT_EVERY);
   }
 

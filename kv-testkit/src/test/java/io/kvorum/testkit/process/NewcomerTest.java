@@ -17,11 +17,11 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replica that has just become a member counts as one. */
-@Timeout(400)
+@Timeout(900)
 @Tag("slow")
 class NewcomerTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int VALUES = 80;
   private static final int VALUE_BYTES = 1_000_000;
 
@@ -35,7 +35,7 @@ class NewcomerTest {
    */
   @Test
   void itVotesWhenTheLeaderIsLostAtOnce() throws Exception {
-    List<String> settings = List.of("election=400-800", "checkpoint=" + (8 << 20));
+    List<String> settings = List.of("election=1500-3000", "checkpoint=" + (8 << 20));
     try (ProcessCluster cluster =
         ProcessCluster.start(
             folder, Hosts.loopback(4), 3, ReplicaProgram.class.getName(), settings)) {

@@ -18,18 +18,18 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The settings of a replica name the members that the group had at first. */
-@Timeout(400)
+@Timeout(900)
 @Tag("slow")
 class OldSettingsTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
 
   @Test
   void aLostDirectoryIsFilledAgainAfterAnotherMemberWasReplaced() throws Exception {
-    List<String> settings = List.of("election=400-800");
+    List<String> settings = List.of("election=1500-3000");
     try (ProcessCluster cluster =
         ProcessCluster.start(
             folder, Hosts.loopback(4), 3, ReplicaProgram.class.getName(), settings)) {

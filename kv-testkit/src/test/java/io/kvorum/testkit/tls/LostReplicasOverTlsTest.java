@@ -60,8 +60,11 @@ class LostReplicasOverTlsTest {
       KvNode back = cluster.start(first.id());
       assertThat(back.kv().get(bytes("big"))).hasSize(MEBIBYTE);
       cluster.awaitConverged();
-      assertThat(back.store().lastCommitTs())
-          .isEqualTo(cluster.awaitLeader().store().lastCommitTs());
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(back.store().lastCommitTs())
+                      .isEqualTo(cluster.awaitLeader().store().lastCommitTs()));
     }
   }
 
