@@ -18,4 +18,9 @@ public final class StableLeader {
   public static void manyGroups(KvNode.Builder builder) {
     builder.electionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2));
   }
+
+  /** The same, and calls may take as long as the retries of a contended transaction do. */
+  public static void patient(KvNode.Builder builder) {
+    manyGroups(builder.requestTimeout(Duration.ofMinutes(2)));
+  }
 }

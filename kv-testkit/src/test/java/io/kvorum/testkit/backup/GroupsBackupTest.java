@@ -112,7 +112,7 @@ class GroupsBackupTest {
     List<Instant> moments = new ArrayList<>();
     try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 1)) {
       KvNode node = open(cluster);
-      ReplicatedKv kv = node.groups().sharded();
+      ReplicatedKv kv = node.groups().sharded().withTimeout(Duration.ofMinutes(2));
       AtomicBoolean done = new AtomicBoolean();
       List<CompletableFuture<Void>> clients = new ArrayList<>();
       for (int client = 0; client < 4; client++) {

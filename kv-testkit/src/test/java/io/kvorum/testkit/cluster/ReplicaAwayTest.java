@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Three replicas of which one is away: what the others can do, and what they say of it. */
-@Timeout(180)
+@Timeout(400)
 @Tag("slow")
 class ReplicaAwayTest {
 

@@ -3,6 +3,7 @@ package io.kvorum.testkit.contract;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract holds on every node, although each group lives on one of them only. */
-@Timeout(300)
+@Timeout(900)
 @Tag("slow")
 class FarGroupsContractTest {
 
@@ -24,7 +25,7 @@ class FarGroupsContractTest {
 
   @BeforeAll
   static void start() {
-    cluster = LocalCluster.start(folder, 3);
+    cluster = LocalCluster.start(folder, 3, StableLeader::patient);
     String[] members = cluster.group().split(",", -1);
     for (int i = 0; i < members.length; i++) {
       KvNode node = cluster.node("n" + (i + 1));

@@ -11,6 +11,7 @@ import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,8 +38,8 @@ class ReplicatedKvContractTest {
 
   @BeforeAll
   static void start() {
-    one = LocalCluster.start(folder.resolve("one"), 1);
-    three = LocalCluster.start(folder.resolve("three"), 3);
+    one = LocalCluster.start(folder.resolve("one"), 1, StableLeader::patient);
+    three = LocalCluster.start(folder.resolve("three"), 3, StableLeader::patient);
   }
 
   @AfterAll

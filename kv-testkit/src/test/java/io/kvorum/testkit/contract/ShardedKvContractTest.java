@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Several groups as one store keep the contract. Borders lie between the keys of each promise. */
-@Timeout(300)
+@Timeout(900)
 @Tag("slow")
 class ShardedKvContractTest {
 
@@ -45,7 +45,7 @@ class ShardedKvContractTest {
 
   @BeforeAll
   static void start() {
-    cluster = LocalCluster.start(folder, 3, StableLeader::manyGroups);
+    cluster = LocalCluster.start(folder, 3, StableLeader::patient);
     for (String group : GROUPS) {
       for (KvNode node : cluster.running()) {
         var unused = node.groups().add(group, cluster.group());

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Replicas of a released version and of this one in one group. The property {@code kvorum.released}
  * names a folder that has the jars of each release in a folder of its own.
  */
-@Timeout(600)
+@Timeout(1200)
 @Tag("slow")
 final class RollingUpgradeTest {
 

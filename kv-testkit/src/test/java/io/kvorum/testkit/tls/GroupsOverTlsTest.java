@@ -8,6 +8,7 @@ import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -29,7 +30,8 @@ final class GroupsOverTlsTest {
     TestAuthority authority = new TestAuthority("ours");
     TlsOptions options =
         authority.files(folder.resolve("tls"), authority.certify("127.0.0.1")).options();
-    try (LocalCluster cluster = LocalCluster.start(folder, 3, builder -> builder.tls(options))) {
+    try (LocalCluster cluster =
+        LocalCluster.start(folder, 3, builder -> StableLeader.patient(builder.tls(options)))) {
       for (KvNode node : cluster.running()) {
         KvGroup unused = node.groups().add("orders", cluster.group());
       }

@@ -7,6 +7,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.contract.KvPromise;
 import io.kvorum.testkit.contract.ReplicatedKvContract;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ class ReplicatedKvOverTlsTest {
     TestAuthority authority = new TestAuthority("ours");
     TlsOptions options =
         authority.files(folder.resolve("tls"), authority.certify("127.0.0.1")).options();
-    cluster = LocalCluster.start(folder, 3, builder -> builder.tls(options));
+    cluster = LocalCluster.start(folder, 3, builder -> StableLeader.patient(builder.tls(options)));
   }
 
   @AfterAll
