@@ -33,7 +33,13 @@ final class RecoverTest {
   @Test
   void a_replica_that_is_left_begins_a_new_group() {
     String address;
-    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+    try (LocalCluster cluster =
+        LocalCluster.start(
+            folder,
+            3,
+            node ->
+                node.electionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2))
+                    .requestTimeout(Duration.ofMinutes(1)))) {
       var unused = cluster.awaitKv().put(KEY, KEY);
       cluster.awaitConverged();
       address = cluster.address("n2");

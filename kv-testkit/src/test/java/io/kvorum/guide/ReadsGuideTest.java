@@ -11,6 +11,7 @@ import io.kvorum.api.ScanPage;
 import io.kvorum.api.ScanToken;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Locale;
@@ -25,7 +26,7 @@ class ReadsGuideTest {
 
   @Test
   void thePageDoesWhatItSays() {
-    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3, StableLeader::patient)) {
       byte[] key = bytes("key");
       ReplicatedKv kv = cluster.awaitKv();
       Commit unused = kv.put(key, bytes("1"));

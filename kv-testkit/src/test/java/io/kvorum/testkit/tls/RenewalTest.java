@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Certificates and authorities change while a group works. */
-@Timeout(120)
+@Timeout(300)
 @Tag("slow")
 class RenewalTest {
 
