@@ -204,6 +204,13 @@ public final class CheckpointExport {
     return Files.readAllBytes(file);
   }
 
+  /** The files that a copy should have: its manifest, and those that the manifest lists. */
+  public static List<Path> files(Path copy) throws IOException {
+    List<Path> files = new ArrayList<>(List.of(copy.resolve(CheckpointManifest.FILE_NAME)));
+    CheckpointManifest.read(copy).files().forEach(file -> files.add(copy.resolve(file.path())));
+    return files;
+  }
+
   /* Of the newest copy, by hash. Terms come first: a restored group goes back in its indexes. */
   private static Map<String, Path> newestTables(Path folder) throws IOException {
     Optional<Path> newest =

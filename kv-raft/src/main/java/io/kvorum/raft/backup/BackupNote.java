@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
@@ -17,6 +18,7 @@ import io.kvorum.store.rocks.StoredRecords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
@@ -131,14 +133,40 @@ record BackupNote(
   /** The same, and the parts of large values. */
   void verify() {
     verifyStore();
-    try (StoredRecords records = StoredRecords.openDatabase(database())) {
-      for (Part part : BackupParts.wanted(records)) {
-        if (!lostParts.contains(part.sha256())) {
-          byte[] unused = BackupParts.read(part, List.of(BackupParts.directory(path())));
-        }
+    try {
+      for (Part part : parts()) {
+        byte[] unused = BackupParts.read(part, List.of(BackupParts.directory(path())));
       }
     } catch (IOException e) {
       throw damaged(path(), e);
+    }
+  }
+
+  /**
+   * All files of the backup. Their content is not verified.
+   *
+   * @throws StoreCorruptException if one is missing
+   */
+  List<Path> files() {
+    try {
+      List<Path> files = new ArrayList<>(CheckpointExport.files(path()));
+      parts().forEach(part -> files.add(BackupParts.directory(path()).resolve(part.sha256())));
+      for (Path file : files) {
+        if (!Files.exists(file)) {
+          throw new IOException(file + " is missing");
+        }
+      }
+      return files;
+    } catch (IOException | KvException | InvalidArgumentException e) {
+      throw damaged(path(), e);
+    }
+  }
+
+  private List<Part> parts() {
+    try (StoredRecords records = StoredRecords.openDatabase(database())) {
+      return BackupParts.wanted(records).stream()
+          .filter(part -> !lostParts.contains(part.sha256()))
+          .toList();
     }
   }
 

@@ -215,14 +215,19 @@ public final class ContinuousBackup implements AutoCloseable {
     }
   }
 
-  /* When backups come or go, the folder is judged again: it may have a new owner. */
+  /* When backups come or files go, the folder is judged again: it may have a new owner. */
   private KeptLog open() throws IOException {
     progress.step();
     KeptLog current = log;
     if (current != null) {
       checkInPlace(current);
       if (!current.hasOtherBackups()) {
-        return current;
+        Optional<Path> lost = current.lostFile();
+        if (lost.isEmpty()) {
+          return current;
+        }
+        LOG.warn("{}: {} was deleted, and the kept commits need it", replica, lost.get());
+        reached = LogPosition.NONE;
       }
       closeLog();
     }
@@ -240,7 +245,7 @@ public final class ContinuousBackup implements AutoCloseable {
   private KeptLog begin() throws IOException {
     RestorePlan plan = new RestorePlan(folder);
     FolderOwner.checkHistory(plan, source.lineage(), source.applied());
-    Optional<KeptLog.Tip> tip = KeptLog.tip(plan);
+    Optional<KeptLog.Tip> tip = KeptLog.tip(plan, stepping(() -> isAbandoned));
     if (tip.isPresent() && goesOnAt(tip.get())) {
       regular.found(ageOfNewest(plan));
       KeptLog resumed = KeptLog.resume(plan, tip.get());

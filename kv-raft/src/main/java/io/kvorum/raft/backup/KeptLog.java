@@ -2,17 +2,24 @@
 package io.kvorum.raft.backup;
 
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.wire.Part;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,10 +34,15 @@ import org.jspecify.annotations.Nullable;
 final class KeptLog implements AutoCloseable {
 
   private static final long FILE_BYTES = 64L << 20;
+  private static final int FILES_PER_LOOK = 50;
 
   private final Path folder;
   private final List<LogRun> earlier;
   private final List<Path> listing;
+
+  /** The files that a restore of the newest state reads, in the order of the next looks. */
+  private final Deque<Path> needed;
+
   private LogRun run;
   private LogFile.Writer writer;
   private LogPosition last;
@@ -39,10 +51,18 @@ final class KeptLog implements AutoCloseable {
    * Where the log files of a folder end.
    *
    * @param lastCommand the last entry of the file that has one
+   * @param needed the files that a restore up to there reads
    */
-  record Tip(LogRun run, LogFile file, LogFile.End end, Optional<LogReplay.Entry> lastCommand) {}
+  record Tip(
+      LogRun run,
+      LogFile file,
+      LogFile.End end,
+      Optional<LogReplay.Entry> lastCommand,
+      Collection<Path> needed) {}
 
-  private KeptLog(RestorePlan plan, LogRun run, @Nullable Tip tip) throws IOException {
+  private KeptLog(RestorePlan plan, LogRun run, Collection<Path> needed, @Nullable Tip tip)
+      throws IOException {
+    this.needed = new ArrayDeque<>(needed);
     this.folder = plan.folder();
     this.run = run;
     this.last = tip == null ? run.begin() : tip.end().last();
@@ -73,19 +93,37 @@ final class KeptLog implements AutoCloseable {
     return new KeptLog(
         new RestorePlan(folder),
         new LogRun(base.position(), base.backup().last(), base.history()),
+        base.files(),
         null);
   }
 
   /** Continues the newest run. */
   static KeptLog resume(RestorePlan plan, Tip tip) throws IOException {
-    return new KeptLog(plan, tip.run(), tip);
+    return new KeptLog(plan, tip.run(), tip.needed(), tip);
   }
 
-  /** Reads the newest file; empty if commits that are added there would not restore. */
-  static Optional<Tip> tip(RestorePlan plan) throws IOException {
-    Optional<BackupNote> base = plan.base(MvccStore.LATEST, any -> {});
+  /** Reads the commits since the newest backup; empty if further ones would not restore. */
+  static Optional<Tip> tip(RestorePlan plan, Cancellation cancel) throws IOException {
+    Set<Path> needed = new LinkedHashSet<>();
+    Optional<BackupNote> base =
+        plan.base(MvccStore.LATEST, backup -> needed.addAll(backup.files()));
     Optional<LogFile> first = base.flatMap(backup -> plan.fileAfter(backup.position()));
     if (base.isEmpty() || first.isEmpty()) {
+      return Optional.empty();
+    }
+    RestorePlan.Walk walk =
+        plan.walk(
+            base.get(),
+            (file, entry) -> {
+              if (cancel.isCancelled()) {
+                throw new CancelledException("a backup was broken off");
+              }
+              needed.add(file.path());
+              List<Path> parts = files(file, BackupParts.wanted(entry));
+              needed.addAll(parts);
+              return parts.stream().allMatch(Files::exists);
+            });
+    if (walk.isStopped() || walk.damage().isPresent()) {
       return Optional.empty();
     }
     LogFile file = plan.files().get(plan.files().size() - 1);
@@ -100,7 +138,6 @@ final class KeptLog implements AutoCloseable {
             });
     Optional<LogRun> run;
     if (end.version() == 1) { // its writer has noted no run
-      RestorePlan.Walk walk = plan.walk(base.get(), (any, entry) -> true);
       run =
           Optional.of(new LogRun(first.get().begin(), walk.end(), base.get().history()))
               .filter(found -> walk.gap().isEmpty());
@@ -109,7 +146,11 @@ final class KeptLog implements AutoCloseable {
     }
     return run.filter(found -> Positions.leadsTo(found.begin(), first.get().begin()))
         .filter(found -> Positions.leadsTo(found.end().position(), end.last()))
-        .map(found -> new Tip(found, file, end, Optional.ofNullable(lastCommand.get())));
+        .map(found -> new Tip(found, file, end, Optional.ofNullable(lastCommand.get()), needed));
+  }
+
+  private static List<Path> files(LogFile log, Set<Part> parts) {
+    return parts.stream().map(part -> BackupParts.directory(log).resolve(part.sha256())).toList();
   }
 
   /** The last entry that was added. */
@@ -132,18 +173,33 @@ final class KeptLog implements AutoCloseable {
     return !listing.equals(CheckpointExport.copies(folder));
   }
 
+  /** A file that the newest state needs and that is gone. Each call looks at the next few. */
+  Optional<Path> lostFile() {
+    for (int i = Math.min(needed.size(), FILES_PER_LOOK); i > 0; i--) {
+      Path file = needed.remove();
+      needed.add(file);
+      if (!Files.exists(file)) {
+        return Optional.of(file);
+      }
+    }
+    return Optional.empty();
+  }
+
   /** Adds the next entry with its parts; false, without the entry, if a part is on no replica. */
   boolean add(LogReplay.Entry entry, BackupParts.Source parts, Cancellation cancel)
       throws IOException {
     if (writer.bytes() >= FILE_BYTES) {
       writer.sync();
       writer.close();
+      needed.add(writer.file().path());
       writer = LogFile.at(folder, last).create();
     }
     Path directory = BackupParts.directory(writer.file());
-    if (!BackupParts.add(BackupParts.wanted(entry), parts, folder, directory, cancel).isEmpty()) {
+    Set<Part> wanted = BackupParts.wanted(entry);
+    if (!BackupParts.add(wanted, parts, folder, directory, cancel).isEmpty()) {
       return false;
     }
+    needed.addAll(files(writer.file(), wanted));
     writer.add(entry);
     last = entry.position();
     return true;

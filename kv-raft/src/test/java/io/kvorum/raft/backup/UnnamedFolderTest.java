@@ -103,7 +103,8 @@ class UnnamedFolderTest {
 
     for (int i = 1; i <= 2; i++) {
       RestorePlan plan = new RestorePlan(folder);
-      try (KeptLog log = KeptLog.resume(plan, KeptLog.tip(plan).orElseThrow())) {
+      try (KeptLog log =
+          KeptLog.resume(plan, KeptLog.tip(plan, Cancellation.NEVER).orElseThrow())) {
         var entry =
             new LogReplay.Entry(
                 new LogPosition(3, 101 + i), Commands.of(new Request.Clock(THEN + i)));

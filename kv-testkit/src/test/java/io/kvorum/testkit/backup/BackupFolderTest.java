@@ -19,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.KvException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
@@ -250,6 +251,66 @@ class BackupFolderTest {
       await().atMost(PATIENCE).until(() -> !last.position().isAfter(kept.reached()));
     }
     assertRestores("later");
+  }
+
+  /** A job that deletes old files spares the directories, and the log that is being written. */
+  @Test
+  void aBackupThatLosesAFileIsTakenAnew() throws IOException {
+    try (KvNode node = start(in("data"))) {
+      putLarge(node);
+      try (ContinuousBackup kept = keep(node, backups)) {
+        delete(BackupFolder.list(backups).get(0).path(), ".*\\.sst");
+        put(node, "running");
+        awaitRestores("running");
+      }
+      delete(backups, PART);
+      put(node, "stopped");
+      try (ContinuousBackup kept = keep(node, backups)) {
+        assertThat(restored(backups, LATEST)).isEqualTo("stopped");
+      }
+    }
+  }
+
+  @Test
+  void soIsOneWhoseCommitsLoseAFile() throws IOException {
+    try (KvNode node = start(in("data"));
+        ContinuousBackup kept = keep(node, backups)) {
+      putLarge(node);
+      Commit large = put(node, "large");
+      await().atMost(PATIENCE).until(() -> !large.position().isAfter(kept.reached()));
+      Path log = backups.resolve("log");
+      delete(log, PART);
+      awaitRestores("large");
+
+      List<Path> before = find(log, LOG);
+      for (int i = 0; i < 130; i++) {
+        node.kv().put("filler".getBytes(UTF_8), new byte[1 << 20]);
+      }
+      Commit last = put(node, "last");
+      await().atMost(PATIENCE).until(() -> !last.position().isAfter(kept.reached()));
+      Files.delete(
+          find(log, LOG).stream()
+              .filter(file -> !before.contains(file))
+              .max(Comparator.comparingLong(file -> file.toFile().length()))
+              .orElseThrow());
+      awaitRestores("last");
+    }
+  }
+
+  private static void delete(Path dir, String name) throws IOException {
+    List<Path> files = find(dir, name);
+    assertThat(files).isNotEmpty();
+    for (Path file : files) {
+      Files.delete(file);
+    }
+  }
+
+  private void awaitRestores(String newest) {
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofSeconds(1))
+        .ignoreExceptionsInstanceOf(KvException.class)
+        .until(() -> restored(backups, LATEST).equals(newest));
   }
 
   /** Opening a named pipe blocks until it has a reader. */
