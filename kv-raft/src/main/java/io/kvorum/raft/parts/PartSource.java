@@ -58,11 +58,10 @@ public final class PartSource {
    * What the other nodes have answered.
    *
    * @param content null: nobody gave it
-   * @param isLost whether so many do not have it that no majority can have had it
-   * @param isNowhere whether all have answered that they lack it
+   * @param isLost whether all have answered that they lack it
    * @param why nobody gave it
    */
-  private record Answer(byte @Nullable [] content, boolean isLost, boolean isNowhere, String why) {
+  private record Answer(byte @Nullable [] content, boolean isLost, String why) {
 
     UnavailableException failure() {
       return new UnavailableException(
@@ -106,7 +105,7 @@ public final class PartSource {
       return Optional.of(here);
     }
     Answer answer = askOthers(part, deadline);
-    if (answer.content() == null && !answer.isNowhere()) {
+    if (answer.content() == null && !answer.isLost()) {
       throw answer.failure();
     }
     return Optional.ofNullable(answer.content());
@@ -120,7 +119,7 @@ public final class PartSource {
   /**
    * Gets a part from another node, and stores it here.
    *
-   * @return false if it is lost: so many nodes do not have it that no majority can have had it
+   * @return false if it is lost: every member has answered that it lacks it
    * @throws UnavailableException if somebody who may have it did not answer
    * @throws DiskFullException if there is no room for it
    */
@@ -156,7 +155,7 @@ public final class PartSource {
         } else {
           byte[] content = found.content().toByteArray();
           NodeParts.compare(part, ByteBuffer.wrap(content));
-          return new Answer(content, false, false, "");
+          return new Answer(content, false, "");
         }
       } catch (CompletionException e) {
         failures.put(member, CompletionCause.reason(e));
@@ -164,12 +163,7 @@ public final class PartSource {
         failures.put(member, String.valueOf(e.getMessage()));
       }
     }
-    // A majority of the group had it. With this node in it, at least so many of the others did.
-    int holders = (asked.size() + 1) / 2;
-    return new Answer(
-        null,
-        asked.isEmpty() || without > asked.size() - holders,
-        without == asked.size(),
-        failures.toString());
+    // A majority once had it. After lost disks or new members, a single one may be left with it.
+    return new Answer(null, without == asked.size(), failures.toString());
   }
 }

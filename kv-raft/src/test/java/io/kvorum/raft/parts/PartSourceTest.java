@@ -88,6 +88,18 @@ final class PartSourceTest {
     assertThat(fetch()).isTrue();
   }
 
+  /** As while the only holder is being replaced: its successor makes the group one of four. */
+  @Test
+  void aSilentMemberMayHoldItHoweverManyOthersDoNot(@TempDir Path other) {
+    nodes = new TestNodes(other, "a", "b", "c", "d");
+    source = new PartSource(nodes.node("a"), true, () -> nodes.others("a"), nodes::ask);
+    store("c");
+    nodes.gone.add("c");
+    assertThatThrownBy(this::fetch).isInstanceOf(UnavailableException.class);
+    nodes.gone.remove("c");
+    assertThat(fetch()).isTrue();
+  }
+
   @Test
   void aSilentMemberLeavesTimeForTheNext() {
     store("c");

@@ -196,6 +196,16 @@ final class CaughtUpTest {
             () ->
                 assertThatThrownBy(() -> node(1).removeMember("n3", Duration.ofSeconds(1)))
                     .hasMessageContainingAll("the keys \"large\"", "on an empty directory"));
+    nodes.put(4, described(4).join(address(1)).start()); // a successor changes nothing about that
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(node(1).members().values())
+                    .anyMatch(
+                        member ->
+                            member.role() != GroupMember.Role.VOTER
+                                && member.trouble().orElse("").contains("the keys \"large\"")));
     startEmptyAndRemoveThird();
     await()
         .atMost(PATIENCE)
