@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -58,6 +59,32 @@ class NothingSkippedTest {
       node.groups().move(KeyRange.prefix(A), "b", PATIENCE);
       node.groups().route(ROUTES); // as at each start
       assertThat(node.groups().sharded().get(A)).isEqualTo(A);
+    }
+  }
+
+  @Test
+  void aWatchFromBeforeTheRetentionEndsThoughItsKeysHaveMovedToAQuietGroup() throws Exception {
+    try (KvNode node = node("one").retention(Duration.ofSeconds(1)).start()) {
+      add(node, "a", "b");
+      node.groups().route(ROUTES);
+      ReplicatedKv kv = node.groups().sharded();
+      byte[] busy = "busy".getBytes(UTF_8);
+      long before = kv.readTimestamp();
+      kv.put(A, A);
+      node.groups().move(KeyRange.prefix(A), "b", PATIENCE);
+      long moved = kv.put(busy, busy).timestamp();
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () -> {
+                kv.put(busy, busy);
+                assertThatThrownBy(() -> kv.get(busy, ReadOptions.at(moved)))
+                    .isInstanceOf(ReadTimestampCompactedException.class);
+              });
+      node.groups().move(KeyRange.prefix("c".getBytes(UTF_8)), "b", PATIENCE); // forgets the first
+      kv.put(A, Z);
+      assertThat(Watched.of(kv, KeyRange.prefix(A), before).next())
+          .isInstanceOf(ReadTimestampCompactedException.class);
     }
   }
 

@@ -9,14 +9,18 @@ import io.kvorum.api.DiskFullException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointFile;
 import io.kvorum.fsm.checkpoint.Checkpointer;
+import io.kvorum.fsm.wire.Part;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.StoreFiles;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -162,19 +166,43 @@ final class UnfitReplicaTest {
   @Test
   void aDamagedCheckpointIsTakenAnew() throws IOException {
     n(1).checkpoint(PATIENCE);
-    Checkpointer checkpointer = n(1).groups().first().state().machine().checkpointer();
-    Path file =
-        checkpointer.files().stream()
-            .map(CheckpointFile::path)
-            .filter(path -> path.endsWith("CURRENT"))
-            .findAny()
-            .orElseThrow();
+    Checkpointer checkpointer = checkpointer();
+    Path file = fileOfCheckpoint();
     Files.write(file, KEY);
 
     checkpointer.doubt();
 
     await().until(() -> !Files.exists(file) && n(1).ready().isYes());
     assertThat(checkpointer.files()).isNotEmpty().allMatch(each -> each.damage().isEmpty());
+  }
+
+  /** Nothing reads these files but the scrubber, whose first round begins after 30 seconds. */
+  @Test
+  void damageThatNoReadMeetsIsFoundAndRepaired() throws IOException {
+    byte[] value = new byte[4 << 20];
+    new Random(1).nextBytes(value);
+    Path part = dir.resolve("n1/parts").resolve(Part.of(ByteBuffer.wrap(value)).sha256());
+    await().until(() -> nodes.stream().allMatch(node -> node.featureLevel() > 1));
+    n(1).kv().putStream(KEY, new ByteArrayInputStream(Arrays.copyOf(value, value.length + 1)));
+    await().until(() -> Files.exists(part));
+    n(1).checkpoint(PATIENCE);
+    Path file = fileOfCheckpoint();
+    Files.write(file, KEY);
+    Files.write(part, KEY);
+
+    await().until(() -> !Files.exists(file) && Arrays.equals(Files.readAllBytes(part), value));
+  }
+
+  private Checkpointer checkpointer() {
+    return n(1).groups().first().state().machine().checkpointer();
+  }
+
+  private Path fileOfCheckpoint() {
+    return checkpointer().files().stream()
+        .map(CheckpointFile::path)
+        .filter(path -> path.endsWith("CURRENT"))
+        .findAny()
+        .orElseThrow();
   }
 
   private void lead() {
