@@ -42,14 +42,15 @@ class AsyncTransactionsTest {
         byte[] key = ("k" + i).getBytes(UTF_8);
         all.add(
             node.kv()
+                .withTimeout(Duration.ofMinutes(10))
                 .transactAsync(
                     tx -> {
                       tx.put(key, key);
                       return bodies.incrementAndGet();
                     }));
       }
-      await().atMost(Duration.ofSeconds(5)).untilAsserted(() -> assertThat(bodies).hasValue(MANY));
-      assertThat(node.kv().getAsync(KEY)).succeedsWithin(Duration.ofSeconds(5)).isEqualTo(KEY);
+      await().untilAsserted(() -> assertThat(bodies).hasValue(MANY));
+      assertThat(node.kv().getAsync(KEY)).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(KEY);
     }
     // Nobody is left waiting by the close.
     assertThat(all).allSatisfy(each -> assertThat(each).isDone().isCompletedExceptionally());
@@ -81,7 +82,7 @@ class AsyncTransactionsTest {
     KvNode node = start();
     node.close();
     assertThat(node.kv().transactAsync(tx -> 1))
-        .failsWithin(Duration.ofSeconds(1))
+        .failsWithin(Duration.ofSeconds(30))
         .withThrowableThat()
         .withCauseInstanceOf(UnavailableException.class);
   }

@@ -17,9 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -129,7 +131,20 @@ class WritesBesideTransactionTest {
         });
     bodies.add(
         tx -> {
-          IntStream.range(0, 10_000).parallel().forEach(i -> tx.put(bytes("k" + i), KEY));
+          // Else the body's thread could do all of it before another one gets a processor.
+          Thread own = Thread.currentThread();
+          AtomicBoolean isShared = new AtomicBoolean();
+          IntStream.range(0, 10_000)
+              .parallel()
+              .forEach(
+                  i -> {
+                    if (Thread.currentThread() != own) {
+                      isShared.set(true);
+                    } else if (!isShared.get()) {
+                      Awaitility.await().untilTrue(isShared);
+                    }
+                    tx.put(bytes("k" + i), KEY);
+                  });
           return 1;
         });
     for (Function<Transaction, Integer> body : bodies) {
