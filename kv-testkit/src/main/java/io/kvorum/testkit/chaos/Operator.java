@@ -240,7 +240,10 @@ final class Operator {
   private void awaitCopy(String id) throws InterruptedException {
     nodes.awaitReady(id);
     if (!holdsParts(id)) {
-      throw new AssertionError(id + " is ready, and lacks parts of a large value of the cluster");
+      throw new AssertionError(
+          nodes.insist(id, "MEMBERS").equals(id)
+              ? id + " has founded a second group, and is ready"
+              : id + " is ready, and lacks parts of a large value of the cluster");
     }
     hosts.heal();
   }
