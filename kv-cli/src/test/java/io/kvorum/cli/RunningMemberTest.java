@@ -90,7 +90,8 @@ final class RunningMemberTest {
   @Test
   void anImportLeavesOutLocksAndExpiredEntries() throws IOException {
     put(bytes("over"), "stays");
-    Instant likeNanoseconds = Instant.ofEpochMilli(System.currentTimeMillis() * 1_000_000 >> 16);
+    long nanoseconds = System.currentTimeMillis() * 1_000_000;
+    Instant likeNanoseconds = Instant.ofEpochMilli(LogTime.millisOf(nanoseconds));
     Files.writeString(
         folder.resolve("old.csv"),
         "key,value,expire_at\nkvorum.lock/seat/a,1,\nover,2,2020-01-01T00:00Z\nfar,3,"

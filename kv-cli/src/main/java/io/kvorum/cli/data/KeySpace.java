@@ -41,6 +41,8 @@ public interface KeySpace extends AutoCloseable {
   /** Takes entries in the order of their keys; false ends the walk. */
   interface Visitor {
     /**
+     * Takes the next entry.
+     *
      * @param expireAt as a cursor tells it; negative if a member of 0.2.0 does not
      */
     boolean visit(KeyValue entry, long expireAt);

@@ -179,6 +179,8 @@ public final class RemoteReplica implements AutoCloseable {
   /** Takes entries; false ends the walk. */
   public interface Visitor {
     /**
+     * Takes the next entry.
+     *
      * @param expireAt as a cursor tells it, or {@link RemoteReplica#UNKNOWN_EXPIRY}
      */
     boolean visit(KeyValue entry, long expireAt);
