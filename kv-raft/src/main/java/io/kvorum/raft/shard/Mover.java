@@ -247,6 +247,10 @@ final class Mover {
           pause = Math.min(2 * pause, LONGEST_PAUSE_NANOS);
         }
       }
+    } catch (IllegalStateException e) {
+      if (!closed) { // else a store was closed under it, and the next leader goes on
+        throw e;
+      }
     } finally {
       running.set(false);
     }

@@ -29,7 +29,7 @@ import java.util.function.BooleanSupplier;
 final class LockPromises {
 
   private static final Duration LIFE = Duration.ofSeconds(20);
-  private static final Duration SHORT_LIFE = Duration.ofSeconds(1);
+  private static final Duration SHORT_LIFE = Duration.ofSeconds(3);
   private static final Duration WAIT = Duration.ofSeconds(60);
   private static final int WAITERS = 6;
 
