@@ -25,12 +25,14 @@ import io.kvorum.api.lock.Announcement;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,6 +80,49 @@ class LeasesTest {
     lease.close();
     assertThat(kv.scan(KeyRange.all(), 1, ReadOptions.at((Long) watched.next()))).isEmpty();
     watched.cancel();
+  }
+
+  @Test
+  void aClosedLeaseLeavesNoRecordThoughItHeldNothingAtTheEnd() {
+    List<LeaseBatch> sent = new CopyOnWriteArrayList<>();
+    try (Lease job = Lease.open(spied(sent), Lease.LONGEST)) {
+      job.lock("job", PATIENCE).close();
+    }
+    assertThat(sent).extracting(LeaseBatch::ends).containsExactly(false, false, true);
+    assertThat(sent).extracting(LeaseBatch::lease).containsOnly(sent.get(0).lease());
+  }
+
+  @Test
+  void aLeaseOfTransactionsIsWokenWhenTheLogFreesItsLock() {
+    try (Lease wrapped = Lease.open(kv.guardedBy(tx -> {}), Lease.LONGEST)) {
+      HeldLock lock = lease.lock("job", PATIENCE);
+      CompletableFuture<HeldLock> next = wrapped.lockAsync("job", PATIENCE);
+      await().atMost(PATIENCE).until(() -> kv.scan(LockKeys.ALL, 9).size() == 2);
+      lock.close();
+      assertThat(next.join().token()).isGreaterThan(lock.token());
+    }
+  }
+
+  /* The store, whose leases note each batch that they send. */
+  private ReplicatedKv spied(List<LeaseBatch> sent) {
+    ClassLoader loader = LeaseLog.class.getClassLoader();
+    LeaseLog log = ((LeaseLog.Source) kv).leaseLog();
+    Object spy =
+        Proxy.newProxyInstance(
+            loader,
+            new Class<?>[] {LeaseLog.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("submit")) {
+                sent.add((LeaseBatch) arguments[1]);
+              }
+              return method.invoke(log, arguments);
+            });
+    return (ReplicatedKv)
+        Proxy.newProxyInstance(
+            loader,
+            new Class<?>[] {ReplicatedKv.class, LeaseLog.Source.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("leaseLog") ? spy : method.invoke(kv, arguments));
   }
 
   @Test

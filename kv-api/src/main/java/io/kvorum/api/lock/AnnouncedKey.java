@@ -5,6 +5,8 @@ import io.kvorum.api.DiskFullException;
 import io.kvorum.api.Guard;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValueException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseStep;
 import io.kvorum.api.internal.MapEntryBytes;
 import io.kvorum.api.internal.StepResult;
@@ -112,7 +114,15 @@ final class AnnouncedKey extends Entry {
   /* No renewal looks at the key, so a read finds out whether another program has removed it. */
   @Override
   void tick(long now) {
-    if (!isAttached || isSending || isChecking || !keeper.isRenewalDue(checked, now)) {
+    if (!isWritten && keeper.isTimedOut(begun)) {
+      String why = "the store did not answer in time";
+      written.completeExceptionally(
+          isUnderWay || mayBeStored
+              ? new OutcomeUnknownException(why + "; the entry is withdrawn", keeper.trouble())
+              : new UnavailableException(why, keeper.trouble()));
+      keeper.leave(this);
+      return;
+    } else if (!isAttached || isSending || isChecking || !keeper.isRenewalDue(checked, now)) {
       return;
     }
     isChecking = true;

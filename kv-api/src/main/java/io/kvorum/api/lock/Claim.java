@@ -4,6 +4,7 @@ package io.kvorum.api.lock;
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LockBusyException;
+import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseLog.Loss;
 import io.kvorum.api.internal.LeaseStep;
@@ -118,9 +119,9 @@ final class Claim extends Entry {
     }
   }
 
-  /** The ticket must be known to take it out again, also if the claim is leaving by now. */
-  void hasTicket(long ticketTs) {
-    since = ticketTs;
+  @Override
+  void mayHave(StepResult answer) {
+    since = answer.kind() == StepResult.Kind.WAITING ? answer.timestamp() : since;
   }
 
   private void held(StepResult answer, Validity validity) {
@@ -157,6 +158,9 @@ final class Claim extends Entry {
     } else if (isWaitOver()) {
       giveUp(busy());
     } else {
+      if (!isAttached) {
+        keeper.handovers.addUnattached(id, wish.lock(), () -> keeper.run(this::seatIsFree));
+      }
       keeper.handovers.follow(keeper.kv, queuedTs);
     }
   }
@@ -173,6 +177,13 @@ final class Claim extends Entry {
     }
   }
 
+  private void seatIsFree() {
+    if (queued != null && !isAttached) {
+      queued = null;
+      keeper.send(this);
+    }
+  }
+
   @Override
   void failed(RuntimeException why) {
     trouble = why;
@@ -181,7 +192,7 @@ final class Claim extends Entry {
     }
     boolean isFirstLook = since == 0;
     if (!keeper.mayPass(why) || (isFirstLook && why instanceof DiskFullException)) {
-      giveUp(why);
+      giveUp(why instanceof OutcomeUnknownException ? Keeper.nothingDone(why) : why);
     } else if (isWaitOver() && (!isFirstLook || keeper.isTimedOut(begun))) {
       giveUp(Keeper.nothingDone(why));
     }
@@ -205,6 +216,9 @@ final class Claim extends Entry {
       lose(Loss.NOT_RENEWED);
     } else if (lock == null && keeper.hasStopped()) {
       giveUp(new UnavailableException("the replica has stopped", trouble));
+    } else if (lock == null && since == 0 && isWaitOver() && keeper.isTimedOut(begun)) {
+      fail(new UnavailableException("the store did not answer in time", keeper.trouble()));
+      giveBack();
     } else if (lock == null && queued != null) {
       keeper.handovers.follow(keeper.kv, queued.commitTs());
     }

@@ -67,6 +67,9 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
   /** The result of {@link #stay}, or a notice: HELD, WAITING, BUSY, LOST or DONE. */
   abstract void answered(StepResult result, Validity validity);
 
+  /** A result that is in doubt, or came while it is leaving. Its next step must cover that. */
+  void mayHave(StepResult result) {}
+
   /** A step to stay has failed. It is tried again, unless this makes the entry leave. */
   abstract void failed(RuntimeException why);
 

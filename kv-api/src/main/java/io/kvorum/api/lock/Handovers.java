@@ -29,8 +29,12 @@ final class Handovers {
 
   private final Map<UUID, Consumer<StepResult>> claims = new ConcurrentHashMap<>();
 
+  private final Map<UUID, Unattached> unattached = new ConcurrentHashMap<>();
+
   // guarded by this
   private @Nullable Watch watch;
+
+  private record Unattached(String lock, Runnable freed) {}
 
   static Handovers of(@Nullable LeaseLog log) {
     synchronized (SHARED) {
@@ -43,7 +47,13 @@ final class Handovers {
     claims.put(claim, granted);
   }
 
+  /** The state machine does not see the ticket of this claim, and deletes a seat in its place. */
+  void addUnattached(UUID claim, String lock, Runnable freed) {
+    unattached.put(claim, new Unattached(lock, freed));
+  }
+
   void remove(UUID claim) {
+    unattached.remove(claim);
     claims.remove(claim);
   }
 
@@ -128,6 +138,11 @@ final class Handovers {
           if (seat != null && claim != null && key != null) {
             claim.accept(StepResult.held(seat.owner(), key.number(), event.commitTs()));
           }
+        } else if (change instanceof Change.Delete delete && !unattached.isEmpty()) {
+          SeatKey key = SeatKey.decode(delete.key());
+          unattached.values().stream()
+              .filter(claim -> key != null && claim.lock().equals(key.lock()))
+              .forEach(claim -> claim.freed().run());
         }
       }
     }

@@ -57,8 +57,8 @@ final class Keeper {
   final Duration timeToLive;
   final Handovers handovers;
 
-  /** That of the store's calls; zero if it is not known, and then the first failure counts. */
-  final Duration timeout;
+  /** That of the store's calls; null if it is not known. */
+  private final @Nullable Duration timeout;
 
   private final @Nullable LeaseLog log;
   private final long tickNanos;
@@ -79,6 +79,7 @@ final class Keeper {
   private final Map<String, LogChannel> groups = new HashMap<>();
   private final Map<Loss, List<String>> losses = new EnumMap<>(Loss.class);
   private @Nullable RuntimeException trouble;
+  private long troubleAt;
   private boolean isEnding;
 
   Keeper(ReplicatedKv kv, Duration timeToLive) {
@@ -86,7 +87,7 @@ final class Keeper {
     this.kv = kv;
     this.timeToLive = timeToLive;
     this.log = source == null ? null : source.leaseLog();
-    this.timeout = source == null ? Duration.ZERO : source.timeout();
+    this.timeout = source == null ? null : source.timeout();
     this.handovers = Handovers.of(log);
     this.tickNanos = Math.min(timeToLive.toNanos() / TICKS_PER_LIFE, LONGEST_TICK_NANOS);
     this.thread = new ScheduledThreadPoolExecutor(1, Lease.daemons("kvorum-lease"));
@@ -248,11 +249,9 @@ final class Keeper {
         entry.isAttached = attaches;
         if (leaves) {
           remove(entry);
-        } else if (entry.isLeaving && entry instanceof Claim claim) {
-          if (result.kind() == StepResult.Kind.WAITING) {
-            claim.hasTicket(result.timestamp());
-          }
-        } else if (!entry.isLeaving) {
+        } else if (entry.isLeaving) {
+          entry.mayHave(result);
+        } else {
           entry.answered(result, validity);
         }
         if (entry.wantsMore && !entry.isSending) {
@@ -273,7 +272,7 @@ final class Keeper {
       remove(entry); // it is in no store, or expires
       return;
     } else if (entry.isLeaving && (isTimedOut(entry.leavingSince) || !mayPass(why))) {
-      entry.left.complete(null); // the caller goes on, and so do the tries
+      entry.left.complete(null);
     }
     long backoff = FIRST_BACKOFF_NANOS << Math.min(entry.failures++, MOST_DOUBLINGS);
     var unused = later(Math.min(backoff, tickNanos), () -> again(entry));
@@ -334,12 +333,14 @@ final class Keeper {
     for (Entry entry : List.copyOf(entries.values())) {
       if (!entry.isLeaving) {
         entry.tick(now);
+      } else if (isTimedOut(entry.leavingSince)) {
+        entry.left.complete(null); // the caller goes on, and so do the tries
       }
       if (entry.channel instanceof LogChannel channel) {
         inUse.add(channel);
       } else if (entry.channel != null
           && !entry.isSending
-          && (isRenewalDue(entry.sent, now) || canAttach(entry))) {
+          && (isRenewalDue(entry.sent, now) || hasMoved(entry))) {
         send(entry);
       }
     }
@@ -347,9 +348,11 @@ final class Keeper {
     handovers.rest();
   }
 
-  private boolean canAttach(Entry entry) {
+  /** Whether the routes name a group for the entry that is not the one of its channel. */
+  boolean hasMoved(Entry entry) {
     try {
-      return route(entry) != transactions;
+      Channel now = route(entry);
+      return now != transactions && now != entry.channel;
     } catch (KvException | IllegalStateException e) {
       return false; // its next step meets that, too
     }
@@ -359,8 +362,11 @@ final class Keeper {
     return now - last >= timeToLive.toNanos() / RENEWALS_PER_LIFE;
   }
 
+  /** Whether a call that began then must end. Without a known timeout, a failure since ends it. */
   boolean isTimedOut(long begun) {
-    return System.nanoTime() - begun >= timeout.toNanos();
+    return timeout == null
+        ? trouble != null && troubleAt - begun >= 0
+        : System.nanoTime() - begun >= timeout.toNanos();
   }
 
   // ---- failures ------------------------------------------------------------------------------
@@ -386,6 +392,7 @@ final class Keeper {
 
   void noteTrouble(RuntimeException why) {
     trouble = why;
+    troubleAt = System.nanoTime();
   }
 
   /** The last failure on the way to the store. */
@@ -451,6 +458,7 @@ final class Keeper {
   }
 
   private void stop() {
+    groups.values().forEach(LogChannel::endEmpty);
     thread.shutdown();
     List.copyOf(entries.values()).forEach(this::remove);
     handovers.rest();

@@ -12,6 +12,7 @@ import io.kvorum.api.internal.StepResult;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
@@ -25,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 final class LogChannel implements Channel {
 
   private static final int BATCH_BYTES = 256 * 1024;
-  private static final Duration SHORTEST_TIMEOUT = Duration.ofSeconds(2);
+
+  /* Bounds of a batch's timeout. That of the store's calls does not count: it may be too short. */
+  private static final Duration SHORTEST = Duration.ofSeconds(2);
+  private static final Duration LONGEST = Duration.ofSeconds(30);
 
   private final Keeper keeper;
   private final LeaseLog log;
@@ -49,8 +53,7 @@ final class LogChannel implements Channel {
     this.log = log;
     this.group = group;
     Duration half = keeper.timeToLive.dividedBy(2);
-    Duration own = half.compareTo(SHORTEST_TIMEOUT) > 0 ? half : SHORTEST_TIMEOUT;
-    this.timeout = own.compareTo(keeper.timeout) < 0 ? own : keeper.timeout;
+    this.timeout = Collections.min(List.of(Collections.max(List.of(half, SHORTEST)), LONGEST));
   }
 
   @Override
@@ -67,6 +70,20 @@ final class LogChannel implements Channel {
       wantsRenewal = true;
       send();
     }
+  }
+
+  /** Ends a lease that has no entries here any more. If that fails, its record expires. */
+  void endEmpty() {
+    if (acknowledged != 0 && keeper.entriesOf(this).isEmpty()) {
+      LeaseBatch end = batch(List.of(), true);
+      beginAnew();
+      CompletableFuture<?> unused = Keeper.caught(() -> log.submit(group, end, timeout));
+    }
+  }
+
+  private LeaseBatch batch(List<LeaseStep> steps, boolean ends) {
+    long millis = keeper.timeToLive.toMillis();
+    return new LeaseBatch(lease, ++sequence, acknowledged, millis, log.owner(), steps, ends);
   }
 
   private void send() {
@@ -89,15 +106,7 @@ final class LogChannel implements Channel {
       }
       return;
     }
-    LeaseBatch batch =
-        new LeaseBatch(
-            lease,
-            ++sequence,
-            acknowledged,
-            keeper.timeToLive.toMillis(),
-            log.owner(),
-            steps,
-            ends);
+    LeaseBatch batch = batch(steps, ends);
     long sent = System.nanoTime();
     isUnderWay = true;
     wantsRenewal = false;
@@ -190,6 +199,12 @@ final class LogChannel implements Channel {
         keeper.again(entries.get(i));
       } else {
         keeper.failed(entries.get(i), why);
+      }
+    }
+    for (Entry entry : keeper.entriesOf(this)) { // this group may never tell that they have moved
+      if ((!entry.isSending || entries.contains(entry)) && keeper.hasMoved(entry)) {
+        entry.channel = null;
+        keeper.detached(entry, false);
       }
     }
   }

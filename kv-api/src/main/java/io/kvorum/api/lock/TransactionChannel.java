@@ -18,8 +18,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +90,7 @@ final class TransactionChannel implements Channel {
     List<LeaseStep> steps = entries.stream().map(keeper::stepOf).toList();
     AtomicLong begun = new AtomicLong();
     AtomicLong commitTs = new AtomicLong();
+    AtomicReference<List<StepResult>> lastRun = new AtomicReference<>(List.of());
     CompletableFuture<?> unused =
         Keeper.caught(
                 () ->
@@ -99,6 +102,7 @@ final class TransactionChannel implements Channel {
                           for (int i = 0; i < steps.size(); i++) {
                             results.add(carryOut(tx, steps.get(i), entries.get(i).guard()));
                           }
+                          lastRun.set(results);
                           return results;
                         }))
             .exceptionallyCompose(error -> fenced(store, Keeper.cause(error)))
@@ -108,8 +112,10 @@ final class TransactionChannel implements Channel {
                         () -> {
                           freePlace.run();
                           if (results == null) {
-                            keeper.noteTrouble(Keeper.cause(error));
-                            entries.forEach(entry -> keeper.failed(entry, Keeper.cause(error)));
+                            failed(
+                                entries,
+                                Objects.requireNonNull(lastRun.get()),
+                                Keeper.cause(error));
                           } else {
                             answered(entries, steps, results, begun.get(), commitTs.get());
                           }
@@ -127,6 +133,14 @@ final class TransactionChannel implements Channel {
         (outcome, error) -> {
           throw why;
         });
+  }
+
+  private void failed(List<Entry> entries, List<StepResult> lastRun, RuntimeException why) {
+    keeper.noteTrouble(why);
+    if (why instanceof OutcomeUnknownException && !lastRun.isEmpty()) {
+      entries.get(0).mayHave(lastRun.get(0)); // a claim runs alone
+    }
+    entries.forEach(entry -> keeper.failed(entry, why));
   }
 
   private void answered(

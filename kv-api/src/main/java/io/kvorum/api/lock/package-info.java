@@ -14,7 +14,9 @@
  *   <li>L4. A call that gives up leaves nothing behind that holds up others for longer than the
  *       time to live.
  *   <li>L5. The claim that has waited longest gets the lock. A claim loses its place when its lease
- *       expires, and may lose it while the keys of locks move or the group is upgraded.
+ *       expires, and may lose it while the keys of locks move or the group is upgraded. Claims that
+ *       use transactions, see below, get a lock only when no claim in the state machine waits for
+ *       it.
  * </ol>
  *
  * <p>The keys, whose parts are written as {@link io.kvorum.api.Codec#ofRecord} writes them:

@@ -21,6 +21,7 @@ import io.kvorum.fsm.wire.Outcome;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,10 @@ import org.jspecify.annotations.Nullable;
 final class Leases {
 
   private static final int MOST_OWNER_BYTES = 1_024;
+
+  /** After any other result a notice stays: the reply may be lost, and the owner must hear. */
+  private static final Set<Kind> TELL_THE_STATE =
+      Set.of(Kind.HELD, Kind.WAITING, Kind.BUSY, Kind.DONE);
 
   private final RaftBatch batch;
   private final Totals totals;
@@ -63,7 +68,8 @@ final class Leases {
     check(request);
     LeaseCommit commit = new LeaseCommit(batch, validation, now);
     LeaseRecord lease = commit.find(request.lease());
-    if (lease == null ? request.acknowledged() != 0 : lease.hasEnded()) {
+    long known = lease == null ? 0 : lease.sequence; // lower than the owner's after a restore
+    if (request.acknowledged() > known || (lease != null && lease.hasEnded())) {
       return refused(Status.ENDED);
     } else if (lease == null && totals.leases() >= InterpreterLimits.LEASES) {
       return refused(Status.FULL);
@@ -77,7 +83,7 @@ final class Leases {
     List<StepResult> results = new ArrayList<>(request.steps().size());
     for (LeaseStep step : request.steps()) {
       StepResult result = carryOut(commit, lease, step);
-      if (result.kind() != Kind.LOCKED) {
+      if (TELL_THE_STATE.contains(result.kind())) {
         lease.dropNotice(step.entry());
       }
       results.add(result);

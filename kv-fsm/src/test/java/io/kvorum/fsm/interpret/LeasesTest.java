@@ -117,6 +117,23 @@ final class LeasesTest {
   }
 
   @Test
+  void aLeaseThatARestoreHasSetBackIsNotRenewed() {
+    ann.send(acquire(A));
+    ann.acknowledged = ++ann.sequence; // a batch that this log has never had
+    assertThat(ann.send().status()).isEqualTo(Status.ENDED);
+  }
+
+  @Test
+  void aNoticeOutlastsAStepWhoseReplyMayBeLost() {
+    ann.send(acquire(A));
+    write(Mutation.delete(SEAT));
+    long known = ann.acknowledged;
+    assertThat(kind(ann.send(new LeaseStep.Keep(A, "l", 1, 0)))).isEqualTo(Kind.LOST);
+    ann.acknowledged = known;
+    assertThat(ann.send().notices()).containsExactly(StepResult.of(A, Kind.DETACHED));
+  }
+
+  @Test
   void theEndOfALeaseFreesEverythingInOneCommitAndSkipsItsOwnTickets() {
     ann.send(acquire(A), acquire(B), announce(new UUID(1, 9)));
     log.pass(LIFE_MILLIS - 1);
