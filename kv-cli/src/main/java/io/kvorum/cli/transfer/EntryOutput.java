@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** Lays entries out as text. */
 interface EntryOutput {
   /**
+   * Adds the next entry.
+   *
    * @param expiry null if there is none to be written
    */
   void add(KeyValue entry, @Nullable Instant expiry) throws IOException;
