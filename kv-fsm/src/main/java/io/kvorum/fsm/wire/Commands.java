@@ -13,6 +13,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 
 /**
  * Encodes and decodes commands. Encoded commands are byte strings of Ratis, which go into the log
@@ -148,12 +149,18 @@ public final class Commands {
     return parts;
   }
 
-  /** Whether the bytes are a command with one {@link Request.Lease}. Faster than decoding it. */
+  /**
+   * Whether {@link #of} has made these bytes of one {@link Request.Lease}. Reads only their head.
+   */
   public static boolean isLease(ByteString bytes) {
+    CodedInputStream in = bytes.newCodedInput();
     try {
-      List<RequestProto> requests = parse(bytes).getRequestsList();
-      return requests.size() == 1 && requests.get(0).hasLease();
-    } catch (MalformedCommandException e) {
+      return WireFormat.getTagFieldNumber(in.readTag()) == CommandProto.VERSION_FIELD_NUMBER
+          && in.readUInt32() == UNSTAMPED
+          && WireFormat.getTagFieldNumber(in.readTag()) == CommandProto.REQUESTS_FIELD_NUMBER
+          && in.readUInt32() == bytes.size() - in.getTotalBytesRead()
+          && WireFormat.getTagFieldNumber(in.readTag()) == RequestProto.LEASE_FIELD_NUMBER;
+    } catch (IOException e) {
       return false;
     }
   }

@@ -52,6 +52,8 @@ final class LeaseLogPlay {
         Commands.decode(Commands.stamp(Commands.of(request), LogTime.ofMillis(millis), 3));
     assertThat(request instanceof Request.Lease ? command.requests().get(0) : request)
         .isEqualTo(request);
+    assertThat(Commands.isLease(Commands.of(request))).isEqualTo(request instanceof Request.Lease);
+    assertThat(Commands.isLease(Commands.of(List.of(request, request)))).isFalse();
     positions.add(position);
     commands.add(command);
     List<Outcome> outcomes;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.peer;
 
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.call.CompletionCause;
 import io.kvorum.raft.tls.Dialling;
 import java.io.IOException;
@@ -93,6 +94,7 @@ final class PeerLink {
     final PeerStream quick;
     final PeerStream work;
     private @Nullable PeerStream bulk; // guarded by this; version 0.1 does not know it
+    private @Nullable PeerStream leases; // guarded by this
     final AtomicInteger owed = new AtomicInteger();
     final AtomicBoolean probed = new AtomicBoolean();
     volatile long heardNanos; // of an answer, or when the first one became due
@@ -103,9 +105,11 @@ final class PeerLink {
           new PeerStream(
               channel.newCall(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run)),
               end -> failed(this, end));
-      work =
-          new PeerStream(
-              channel.newCall(PeerProtocol.WORK, CallOptions.DEFAULT), end -> failed(this, end));
+      work = open(PeerProtocol.WORK);
+    }
+
+    private PeerStream open(MethodDescriptor<Envelope, Envelope> method) {
+      return new PeerStream(channel.newCall(method, CallOptions.DEFAULT), end -> failed(this, end));
     }
 
     CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {
@@ -119,19 +123,22 @@ final class PeerLink {
       MethodDescriptor<Envelope, Envelope> method = PeerProtocol.methodFor(request);
       if (method == PeerProtocol.BULK) {
         return bulk();
+      } else if (request instanceof PeerRequest.Submit submit
+          && Commands.isLease(submit.command())) {
+        return leases();
       }
       return method == PeerProtocol.QUICK ? quick : work;
     }
 
     private synchronized PeerStream bulk() {
-      PeerStream stream = bulk;
-      if (stream == null) {
-        stream =
-            new PeerStream(
-                channel.newCall(PeerProtocol.BULK, CallOptions.DEFAULT), end -> failed(this, end));
-        bulk = stream;
-      }
-      return stream;
+      bulk = bulk == null ? open(PeerProtocol.BULK) : bulk;
+      return bulk;
+    }
+
+    /* In a stream of their own, renewals do not wait behind thousands of forwarded writes. */
+    private synchronized PeerStream leases() {
+      leases = leases == null ? open(PeerProtocol.WORK) : leases;
+      return leases;
     }
 
     void answered() {
@@ -150,6 +157,9 @@ final class PeerLink {
       synchronized (this) {
         if (bulk != null) {
           bulk.end(why);
+        }
+        if (leases != null) {
+          leases.end(why);
         }
       }
       channel.shutdownNow(); // last: it ends them with a reason of its own
