@@ -97,6 +97,11 @@ final class DeadRanges {
   /** What a cursor has stepped over, to be learned. */
   private volatile @Nullable KeyRange met;
 
+  /** The lowest key that the write under way deletes, and how many it deletes. */
+  private byte @Nullable [] firstDeleted;
+
+  private int deleted;
+
   Known known() {
     return known;
   }
@@ -110,6 +115,11 @@ final class DeadRanges {
     }
   }
 
+  /** To be called for each key that a write deletes, in the order of the keys. */
+  void deletes(byte[] key) {
+    firstDeleted = deleted++ == 0 ? key : firstDeleted;
+  }
+
   /**
    * Says that a cursor has stepped over many dead keys there. By any thread; the last one counts.
    */
@@ -117,8 +127,54 @@ final class DeadRanges {
     met = range;
   }
 
-  /** Learns a bounded part of what cursors have met. By the holder of the write mutex. */
+  /**
+   * Learns a run of keys that the last write has deleted, and a bounded part of what cursors have
+   * met. By the holder of the write mutex.
+   */
   void learn(RecordReader records, long lastCommitTs) {
+    if (firstDeleted != null && deleted >= FEWEST_KEYS) {
+      learnRun(records, firstDeleted, deleted, lastCommitTs);
+    }
+    firstDeleted = null;
+    deleted = 0;
+    learnMet(records, lastCommitTs);
+  }
+
+  /*
+   * Or the first scan after many such writes would step over all their keys at once, and its range
+   * check would hold up the log as long. It ends at the first live key, so scattered deletes cost
+   * two seeks.
+   */
+  private void learnRun(RecordReader records, byte[] first, int keys, long ts) {
+    byte[] start = startOfGap(records, first);
+    Walk walk = new Walk(start, ts);
+    try (RecordIterator newest =
+        records.records(StoreKeys.newestFrom(start), StoreKeys.newestTo(null))) {
+      boolean more = newest.first();
+      for (int steps = 0; more && steps < keys && deadSince(newest.value(), ts) >= 0; steps++) {
+        more = walk.move(newest);
+      }
+    }
+    walk.end();
+  }
+
+  /* The end of the range before the key if no record lies between, so that the two can merge. */
+  private byte[] startOfGap(RecordReader records, byte[] key) {
+    int index = known.firstEndingAbove(key);
+    if (index == 0) {
+      return key;
+    }
+    byte[] end = known.ranges.get(index - 1).to();
+    if (Arrays.equals(end, key)) {
+      return key;
+    }
+    try (RecordIterator between =
+        records.records(StoreKeys.newestFrom(end), StoreKeys.newestTo(key))) {
+      return between.first() ? key : end;
+    }
+  }
+
+  private void learnMet(RecordReader records, long lastCommitTs) {
     KeyRange range = met;
     byte[] start = range == null ? null : range.start();
     if (range == null || start == null) {

@@ -304,6 +304,10 @@ final class PendingBatch {
     for (PendingVersions versions : inOrder) {
       if (versions.newestIsNew()) {
         dead.writes(versions.key());
+        byte[] newest = versions.newest();
+        if (newest != null && VersionBytes.isTombstone(newest)) {
+          dead.deletes(versions.key());
+        }
       }
       versions.writeTo(batch, undo, minRetainedTs);
     }

@@ -16,10 +16,12 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.store.codec.VersionBytes;
 import io.kvorum.store.memory.InMemoryMvccStore;
+import io.kvorum.store.rocks.db.Durability;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -184,6 +186,30 @@ class DeadRangesTest {
       walk.end();
     }
     assertThat(steps).isLessThan(100 * KEYS); // of half a million without it
+  }
+
+  /** No scan has to step over them first, and the runs of many writes become few ranges. */
+  @Test
+  void runsOfDeletesAreKnownWithoutAScan() {
+    Generations generations = Generations.open(dir, OPTIONS, null, Durability.of(SyncMode.NOSYNC));
+    try (LiveEngine live = new LiveEngine(dir, generations, generations.openCurrent())) {
+      for (int run = 1; run <= 16; run++) {
+        PendingBatch batch = live.get().begin();
+        for (int i = 100 * (run - 1); i < 100 * run; i++) {
+          batch.write(key(i), tombstone(run));
+        }
+        live.get().commitRaft(batch, new LogPosition(1, run));
+      }
+      int ranges = 0;
+      try (View view = live.get().view()) {
+        for (int at = 0; at < 1_600; ranges++) {
+          DeadRanges.Range range = view.deadAround(key(at), 16);
+          assertThat(range).as("around key %d", at).isNotNull();
+          at = firstAtOrAbove(Objects.requireNonNull(range).to());
+        }
+      }
+      assertThat(ranges).isLessThanOrEqualTo(4);
+    }
   }
 
   @Test
