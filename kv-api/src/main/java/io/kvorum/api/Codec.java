@@ -6,9 +6,9 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Turns keys or values of one type into bytes and back, for a {@link KvMap}. Nothing is null. The
- * codecs that this interface makes keep the order: the bytes of a lower key sort before those of a
- * higher one, so a map streams its keys in their own order.
+ * Turns keys or values of one type into bytes and back, for a {@link KvMap}. No key or value is
+ * null. The codecs that this interface makes keep the order: the bytes of a lower key sort before
+ * those of a higher one, so a map streams its keys in their own order.
  *
  * <pre>{@code
  * // record Visit(String page, Instant at) {} is sorted by page, then by time
@@ -78,12 +78,16 @@ public interface Codec<T> {
 
   /**
    * Records, sorted by their first component, then by their second, and so on. A component is a
-   * String, byte[], int, long, double, UUID, Instant, or another such record. Stored keys keep
-   * their meaning as long as the types of the components stay the same, in the same order; names
-   * may change.
+   * String, byte[], boolean, int, long, double, UUID, Instant, an enum, or another such record.
+   * Stored keys keep their meaning as long as the types of the components stay the same, in the
+   * same order; their names may change.
    *
-   * @throws InvalidArgumentException if a component has another type, or the record cannot be
-   *     reached from here: a named module must open its package to {@code io.kvorum.api}
+   * <p>An enum is stored and sorted by the name of its constant. A component may be null, and then
+   * sorts as the lowest value of its type does.
+   *
+   * @throws InvalidArgumentException if a component has another type, or the record contains itself
+   *     or cannot be reached from here: a named module must open its package to {@code
+   *     io.kvorum.api}
    */
   static <R extends Record> Codec<R> ofRecord(Class<R> type) {
     Given.notNull(type, "type");

@@ -33,6 +33,9 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
   static final Codec<String> UTF_8 =
       new OrderedCodec<>(-1, OrderedCodec::toUtf8, OrderedCodec::fromUtf8);
 
+  static final Codec<Boolean> BOOLEAN =
+      new OrderedCodec<>(1, value -> new byte[] {(byte) (value ? 1 : 0)}, OrderedCodec::toBoolean);
+
   static final Codec<Integer> INT32 =
       new OrderedCodec<>(
           Integer.BYTES,
@@ -87,6 +90,14 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
 
   private static ByteBuffer allocate(int bytes) {
     return ByteBuffer.allocate(bytes);
+  }
+
+  private static boolean toBoolean(ByteBuffer in) {
+    byte value = in.get();
+    if (value != 0 && value != 1) {
+      throw new InvalidArgumentException("the byte " + value + " is no boolean");
+    }
+    return value == 1;
   }
 
   private static long sortable(long bits) {

@@ -10,14 +10,21 @@ import java.lang.reflect.RecordComponent;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. The bytes are those of the components, one after the other. Fixed lengths
  * need no mark of their end. In a part of another length each byte 00 becomes 00 FF, and 00 01 ends
  * the part. So a shorter text sorts before all that continue it, as it does by itself.
+ *
+ * A boolean is the byte 00 or 01, an enum its name as a text. A null has the lowest bytes of its type:
+ * zeros, or an empty part. Only a record with a null ends with a bit set of its null components, the
+ * lowest bit first and without trailing zero bytes.
  */
 
 /** Records whose bytes sort by the first component, then by the second, and so on. */
@@ -27,23 +34,34 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   private static final byte END = 1;
 
   private static final Map<Class<?>, Codec<?>> CODECS =
-      Map.of(
-          String.class, OrderedCodec.UTF_8,
-          byte[].class, OrderedCodec.BYTES,
-          int.class, OrderedCodec.INT32,
-          Integer.class, OrderedCodec.INT32,
-          long.class, OrderedCodec.INT64,
-          Long.class, OrderedCodec.INT64,
-          double.class, OrderedCodec.FLOAT64,
-          Double.class, OrderedCodec.FLOAT64,
-          UUID.class, OrderedCodec.UUIDS,
-          Instant.class, OrderedCodec.INSTANT);
+      Map.ofEntries(
+          Map.entry(String.class, OrderedCodec.UTF_8),
+          Map.entry(byte[].class, OrderedCodec.BYTES),
+          Map.entry(boolean.class, OrderedCodec.BOOLEAN),
+          Map.entry(Boolean.class, OrderedCodec.BOOLEAN),
+          Map.entry(int.class, OrderedCodec.INT32),
+          Map.entry(Integer.class, OrderedCodec.INT32),
+          Map.entry(long.class, OrderedCodec.INT64),
+          Map.entry(Long.class, OrderedCodec.INT64),
+          Map.entry(double.class, OrderedCodec.FLOAT64),
+          Map.entry(Double.class, OrderedCodec.FLOAT64),
+          Map.entry(UUID.class, OrderedCodec.UUIDS),
+          Map.entry(Instant.class, OrderedCodec.INSTANT));
 
   /** One component: how it is read from a record, and how it is written. */
   private record Part(String name, Method accessor, Codec<Object> codec) {
 
     int length() {
       return codec instanceof OrderedCodec<Object> ordered ? ordered.length() : -1;
+    }
+
+    /** The bytes in the place of a null. */
+    byte[] lowest() {
+      return new byte[Math.max(0, length())];
+    }
+
+    boolean isNull(byte[] bytes) {
+      return !accessor.getReturnType().isPrimitive() && Arrays.equals(bytes, lowest());
     }
   }
 
@@ -91,7 +109,10 @@ final class RecordCodec<R extends Record> implements Codec<R> {
   @SuppressWarnings("unchecked") // the codec of a component is that of its type
   private static Codec<Object> codec(RecordComponent component, List<Class<?>> path) {
     Class<?> part = component.getType();
-    Codec<?> codec = part.isRecord() ? of(part.asSubclass(Record.class), path) : CODECS.get(part);
+    Codec<?> codec =
+        part.isRecord()
+            ? of(part.asSubclass(Record.class), path)
+            : part.isEnum() ? byName(part) : CODECS.get(part);
     if (codec == null) {
       throw new InvalidArgumentException(
           "component "
@@ -100,19 +121,38 @@ final class RecordCodec<R extends Record> implements Codec<R> {
               + component.getDeclaringRecord().getName()
               + " is a "
               + part.getName()
-              + "; allowed are String, byte[], int, long, double, UUID, Instant, and records of"
-              + " them");
+              + "; allowed are String, byte[], boolean, int, long, double, UUID, Instant, enums,"
+              + " and records of them");
     }
     return (Codec<Object>) codec;
+  }
+
+  private static Codec<Enum<?>> byName(Class<?> type) {
+    Map<String, Enum<?>> constants = new HashMap<>();
+    for (Object constant : type.getEnumConstants()) {
+      constants.put(((Enum<?>) constant).name(), (Enum<?>) constant);
+    }
+    return OrderedCodec.UTF_8.as(
+        name -> {
+          Enum<?> constant = constants.get(name);
+          if (constant == null) {
+            throw new InvalidArgumentException(type.getName() + " has no constant " + name);
+          }
+          return constant;
+        },
+        Enum::name);
   }
 
   @Override
   public byte[] encode(R value) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    for (Part part : parts) {
-      Object component = call(() -> part.accessor().invoke(value));
-      Given.notNull(component, part.name());
-      byte[] bytes = part.codec().encode(component);
+    R record = constructor.getDeclaringClass().cast(value);
+    BitSet nulls = new BitSet();
+    for (int i = 0; i < parts.size(); i++) {
+      Part part = parts.get(i);
+      Object component = call(() -> part.accessor().invoke(record));
+      nulls.set(i, component == null);
+      byte[] bytes = component == null ? part.lowest() : part.codec().encode(component);
       if (part.length() >= 0) {
         out.writeBytes(bytes);
       } else {
@@ -126,27 +166,40 @@ final class RecordCodec<R extends Record> implements Codec<R> {
         out.write(END);
       }
     }
+    out.writeBytes(nulls.toByteArray());
     return out.toByteArray();
   }
 
   @Override
   public R decode(byte[] bytes) {
-    Object[] components = new Object[parts.size()];
+    List<byte[]> encoded = new ArrayList<>(parts.size());
     int at = 0;
-    for (int i = 0; i < components.length; i++) {
-      Part part = parts.get(i);
+    for (Part part : parts) {
       int end = part.length() >= 0 ? at + part.length() : end(bytes, at);
       if (end > bytes.length) {
         throw new InvalidArgumentException("the bytes end within component " + part.name());
       }
       byte[] own = Arrays.copyOfRange(bytes, at, end);
-      components[i] = part.codec().decode(part.length() >= 0 ? own : plain(own));
+      encoded.add(part.length() >= 0 ? own : plain(own));
       at = part.length() >= 0 ? end : end + 2;
     }
-    if (at != bytes.length) {
-      throw new InvalidArgumentException("the bytes hold more components than the record");
+    BitSet nulls = nulls(Arrays.copyOfRange(bytes, at, bytes.length), encoded);
+    @Nullable Object[] components = new Object[parts.size()];
+    for (int i = 0; i < components.length; i++) {
+      components[i] = nulls.get(i) ? null : parts.get(i).codec().decode(encoded.get(i));
     }
     return call(() -> constructor.newInstance(components));
+  }
+
+  /** Reads the bytes behind the last component, which must be exactly what encode writes. */
+  private BitSet nulls(byte[] rest, List<byte[]> encoded) {
+    BitSet nulls = BitSet.valueOf(rest);
+    if (nulls.toByteArray().length != rest.length
+        || nulls.length() > parts.size()
+        || !nulls.stream().allMatch(i -> parts.get(i).isNull(encoded.get(i)))) {
+      throw new InvalidArgumentException("the bytes hold more components than the record");
+    }
+    return nulls;
   }
 
   /** Where the part that begins here ends; beyond the last byte if it does not. */

@@ -7,10 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.UUID;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.jspecify.annotations.Nullable;
 
 /** A codec gives back what it was given, and its bytes sort as the values do. */
 class CodecProperties {
@@ -109,6 +112,48 @@ class CodecProperties {
     byte[] longer = Arrays.copyOf(WHOLE.encode(whole(0)), 100);
     assertThatThrownBy(() -> WHOLE.decode(longer)).hasMessageContaining("more components");
     assertThatThrownBy(() -> Codec.utf8().encode("\ud800")).hasMessageContaining("surrogate pair");
+  }
+
+  enum Colour {
+    RED,
+    BLUE {}
+  }
+
+  record Loose(
+      boolean flag,
+      @Nullable Colour colour,
+      @Nullable Long number,
+      @Nullable Part part,
+      @Nullable String text) {}
+
+  @Example
+  void booleansEnumsAndNullsComeBackAndSort() {
+    Codec<Loose> codec = Codec.ofRecord(Loose.class);
+    List<Loose> rising =
+        List.of(
+            new Loose(false, null, null, null, null),
+            new Loose(false, null, null, null, "a"),
+            new Loose(false, null, null, new Part("", 0), ""),
+            new Loose(false, null, -5L, null, null),
+            new Loose(false, Colour.BLUE, Long.MIN_VALUE, null, ""),
+            new Loose(false, Colour.RED, 0L, new Part("p", 1), "t"),
+            new Loose(true, null, null, null, null));
+    for (Loose one : rising) {
+      rising.forEach(other -> check(codec, one, other, Comparator.comparing(rising::indexOf)));
+    }
+  }
+
+  @Example
+  void aRecordWithoutNullsHasTheBytesOfEarlierReleases() {
+    Codec<Part> codec = Codec.ofRecord(Part.class);
+    assertThat(HexFormat.of().formatHex(codec.encode(new Part("a", 1))))
+        .isEqualTo("6100018000000000000001");
+    // Each ends with a bit set that names no null: a text that is there, a long, no component.
+    for (String hex :
+        List.of("610001800000000000000101", "0001000000000000000002", "0001000000000000000004")) {
+      assertThatThrownBy(() -> codec.decode(HexFormat.of().parseHex(hex)))
+          .hasMessageContaining("more components");
+    }
   }
 
   record Wrong(Thread thread) {}
