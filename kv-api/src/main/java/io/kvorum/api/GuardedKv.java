@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A store whose writes are transactions that look at a guard first. */
@@ -46,6 +47,23 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
   /** The store below all guards. */
   static ReplicatedKv unguarded(ReplicatedKv store) {
     return store instanceof GuardedKv guarded ? unguarded(guarded.kv) : store;
+  }
+
+  /** Refuses a transaction of another store than that of some keys. */
+  static void checkOwns(ReplicatedKv store, Transaction transaction, Supplier<String> keys) {
+    Given.notNull(transaction, "transaction");
+    if (!store.owns(transaction)) {
+      throw new InvalidArgumentException(
+          "the keys \""
+              + keys.get()
+              + "\" belong to another store than the transaction; make maps, leases and"
+              + " transactions from the same group, or all from sharded()");
+    }
+  }
+
+  @Override
+  public <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
+    return kv.map(prefix, keys, values).guardedBy(guard);
   }
 
   @Override
@@ -116,21 +134,10 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
       throw new InvalidArgumentException("a write needs at least one mutation");
     }
     return tx -> {
-      mutations.forEach(mutation -> write(tx, mutation));
+      mutations.forEach(mutation -> UpdateBody.write(tx, mutation));
       tx.onCommit(commit::set);
       return commit;
     };
-  }
-
-  private static void write(Transaction tx, Mutation mutation) {
-    Given.notNull(mutation, "mutation");
-    if (!(mutation instanceof Mutation.Put put)) {
-      tx.delete(mutation.key());
-    } else if (put.timeToLiveMillis() == 0) {
-      tx.put(put.key(), put.value(), put.expireAt());
-    } else {
-      tx.put(put.key(), put.value(), Duration.ofMillis(put.timeToLiveMillis()));
-    }
   }
 
   @Override

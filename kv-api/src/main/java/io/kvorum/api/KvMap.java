@@ -4,13 +4,16 @@ package io.kvorum.api;
 import io.kvorum.api.internal.MapEntryBytes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -23,9 +26,13 @@ import org.jspecify.annotations.Nullable;
  * shows what every other replica shows.
  *
  * <p>Each method is one call of the store, and keeps the promises that {@link ReplicatedKv} makes
- * for writes, reads, deadlines, errors and threads. Methods that look at a value before they write
- * are transactions: they happen as a whole or not at all, and a function that is passed to one may
- * run more than once. Several calls belong together in {@link #in}.
+ * for writes, reads, deadlines, errors and threads. {@link #putIfAbsent}, {@link #replace} and
+ * {@link #remove(Object, Object)} are {@link Update updates}, which the log decides. {@link
+ * #compute} and {@link #merge} are transactions, whose function may run more than once. Several
+ * calls belong together in {@link #in}.
+ *
+ * <p>{@code replace}, {@code compute} and {@code merge} keep the expiry of the value, unless they
+ * are given a time to live. {@code put} replaces the expiry with the value.
  *
  * <p>No prefix of a map may begin with that of another; let each end with a separator, such as a
  * slash. A value is never null. If bytes in the store cannot be decoded, the call ends with {@link
@@ -33,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * KvMap<String, Long> visits = kv.map("counts/", Codec.utf8(), Codec.int64());
- * visits.merge("/home", 1L, Long::sum); // a counter: no visit is lost, none is counted twice
+ * visits.merge("/home", 1L, Long::sum); // reads, computes and writes in one step
  * Long home = visits.get("/home");
  * List<String> pages = visits.stream().map(Map.Entry::getKey).toList(); // in order
  * }</pre>
@@ -108,14 +115,7 @@ public final class KvMap<K, V> {
    *     ReplicatedKv#owns}
    */
   public TransactionMap<K, V> in(Transaction transaction) {
-    Given.notNull(transaction, "transaction");
-    if (!kv.owns(transaction)) {
-      throw new InvalidArgumentException(
-          "the keys \""
-              + prefix()
-              + "\" belong to another store than the transaction; make maps, leases and"
-              + " transactions from the same group, or all from sharded()");
-    }
+    GuardedKv.checkOwns(kv, transaction, this::prefix);
     return new TransactionMap<>(kv, format, transaction);
   }
 
@@ -172,35 +172,62 @@ public final class KvMap<K, V> {
   }
 
   /**
-   * Writes all these values as one commit: all or none, visible together. There must be at least
-   * one.
+   * Writes all these values as one commit: all or none, visible together. If there are none,
+   * nothing is written: the result has the newest timestamp and {@link LogPosition#NONE}.
    */
   public Commit putAll(Map<? extends K, ? extends V> entries) {
     Given.notNull(entries, "entries");
     List<Mutation> mutations = new ArrayList<>(entries.size());
     entries.forEach(
         (key, value) -> mutations.add(new Mutation.Put(format.key(key), format.value(value), 0)));
-    return kv.write(mutations);
+    return mutations.isEmpty()
+        ? new Commit(kv.readTimestamp(), LogPosition.NONE)
+        : kv.write(mutations);
   }
 
   /** Writes a value if the key has none; returns the value that it has, or null. */
   public @Nullable V putIfAbsent(K key, V value) {
-    return transact(map -> map.putIfAbsent(key, value));
+    Update put = Update.putIfAbsent(format.key(key), format.value(value));
+    return present(put, kv.update(put));
   }
 
   /** The same, with a value that expires so long after its commit. */
   public @Nullable V putIfAbsent(K key, V value, Duration timeToLive) {
-    return transact(map -> map.putIfAbsent(key, value, timeToLive));
+    Update put =
+        Update.putIfAbsent(format.key(key), format.value(value)).withTimeToLive(timeToLive);
+    return present(put, kv.update(put));
+  }
+
+  private @Nullable V present(Update put, UpdateResult result) {
+    return format.toValueOrNull(put.key(), result.found());
   }
 
   /** Writes a value if the key has this other one; false if it has not. */
   public boolean replace(K key, V expected, V value) {
-    return transact(map -> map.replace(key, expected, value));
+    return compare(
+        replacing(key, expected, value), expected, map -> map.replace(key, expected, value));
   }
 
   /** The same, with a value that expires so long after its commit. */
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
-    return transact(map -> map.replace(key, expected, value, timeToLive));
+    return compare(
+        replacing(key, expected, value).withTimeToLive(timeToLive),
+        expected,
+        map -> map.replace(key, expected, value, timeToLive));
+  }
+
+  private Update replacing(K key, V expected, V value) {
+    Given.notNull(expected, "expected");
+    return Update.compareAndSet(format.key(key), format.value(expected), format.value(value));
+  }
+
+  /* The log compares bytes. If other bytes are an equal value, a transaction compares the values. */
+  private boolean compare(
+      Update update, V expected, Function<TransactionMap<K, V>, Boolean> byValue) {
+    UpdateResult result = kv.update(update);
+    return format.isValue(update.key(), result.found(), expected)
+        ? transact(byValue)
+        : result.isApplied();
   }
 
   /** Removes the value, if there is one. */
@@ -210,7 +237,11 @@ public final class KvMap<K, V> {
 
   /** Removes this value; false if the key has another one, or none. */
   public boolean remove(K key, V expected) {
-    return transact(map -> map.remove(key, expected));
+    Given.notNull(expected, "expected");
+    return compare(
+        Update.compareAndDelete(format.key(key), format.value(expected)),
+        expected,
+        map -> map.remove(key, expected));
   }
 
   /** Removes all entries, as one commit. */
@@ -224,10 +255,51 @@ public final class KvMap<K, V> {
     return transact(map -> map.compute(key, function));
   }
 
+  /** The same, with a new value that expires so long after its commit. */
+  public @Nullable V compute(
+      K key,
+      BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
+      Duration timeToLive) {
+    return transact(map -> map.compute(key, function, timeToLive));
+  }
+
   /** See {@link TransactionMap#merge}. The function may run more than once. */
   public @Nullable V merge(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
     return transact(map -> map.merge(key, value, function));
+  }
+
+  /** The same, with a new value that expires so long after its commit. */
+  public @Nullable V merge(
+      K key,
+      V value,
+      BiFunction<? super V, ? super V, ? extends @Nullable V> function,
+      Duration timeToLive) {
+    return transact(map -> map.merge(key, value, function, timeToLive));
+  }
+
+  /** When the value expires; empty if there is none, or it never expires. */
+  public Optional<Instant> expiryOf(K key) {
+    return kv.expiryOf(format.key(key));
+  }
+
+  /**
+   * Lets the value expire so long from now, sooner or later than before; false if there is none.
+   */
+  public boolean expireAfter(K key, Duration timeToLive) {
+    return kv.update(Update.expireAfter(format.key(key), timeToLive)).isApplied();
+  }
+
+  /**
+   * This map as a {@link ConcurrentMap}, for code that expects one. Its calls go to the store, and
+   * may end with the store's exceptions. A null key or value is a NullPointerException.
+   *
+   * <p>Each call on one key is atomic, and a function may run more than once. {@code put} and
+   * {@code remove} return the earlier value, so they are transactions and cost more than here.
+   * {@code size} walks over all entries. An iterator reads one state, as {@link #stream()} does.
+   */
+  public ConcurrentMap<K, V> asMap() {
+    return new ConcurrentKvMap<>(this);
   }
 
   /**
@@ -288,12 +360,19 @@ public final class KvMap<K, V> {
 
   /** See {@link #putIfAbsent(Object, Object)}. */
   public CompletableFuture<@Nullable V> putIfAbsentAsync(K key, V value) {
-    return transactAsync(map -> map.putIfAbsent(key, value));
+    Update put = Update.putIfAbsent(format.key(key), format.value(value));
+    return kv.updateAsync(put).thenApply(result -> present(put, result));
   }
 
   /** See {@link #replace(Object, Object, Object)}. */
   public CompletableFuture<Boolean> replaceAsync(K key, V expected, V value) {
-    return transactAsync(map -> map.replace(key, expected, value));
+    Update update = replacing(key, expected, value);
+    return kv.updateAsync(update)
+        .thenCompose(
+            result ->
+                format.isValue(update.key(), result.found(), expected)
+                    ? transactAsync(map -> map.replace(key, expected, value))
+                    : CompletableFuture.completedFuture(result.isApplied()));
   }
 
   /** See {@link #remove(Object)}. */
@@ -313,7 +392,7 @@ public final class KvMap<K, V> {
     return transactAsync(map -> map.merge(key, value, function));
   }
 
-  private <T extends @Nullable Object> T transact(Function<TransactionMap<K, V>, T> body) {
+  <T extends @Nullable Object> T transact(Function<TransactionMap<K, V>, T> body) {
     return kv.transact(tx -> body.apply(in(tx)));
   }
 

@@ -27,6 +27,15 @@ public interface RaftBatch extends AutoCloseable {
   /** As {@link MvccStore#getAt}, the batch's own earlier writes included. */
   byte @Nullable [] getAt(byte[] key, long ts);
 
+  /**
+   * The timestamp from which the value that is visible at {@code ts} is invisible, the batch's own
+   * earlier writes included; 0 if it never expires, or there is none. A batch of another maker may
+   * throw UnsupportedOperationException.
+   */
+  default long expiryAt(byte[] key, long ts) {
+    throw new UnsupportedOperationException("this batch does not tell when a value expires");
+  }
+
   /** As {@link MvccStore#latestCommitTs}, the batch's own earlier writes included. */
   OptionalLong latestCommitTs(byte[] key);
 

@@ -3,12 +3,15 @@ package io.kvorum.api;
 
 import java.io.InputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,6 +96,28 @@ public interface ReplicatedKv {
    * @param mutations at least one
    */
   Commit write(List<Mutation> mutations);
+
+  /**
+   * Writes mutations and applies updates as one commit. If the condition of an update does not
+   * hold, nothing is written. Updates are applied in their order, so a key may have several.
+   *
+   * <p>This is one log entry without a read before it. It is a transaction with the same result,
+   * which may meet conflicts, under a guard, over several groups, and during a rolling upgrade.
+   * After an {@link OutcomeUnknownException}, {@link #outcomeOf} tells whether the write was
+   * applied, but not its numbers.
+   *
+   * @param mutations may be empty; none has the key of an update
+   * @param updates at least one
+   */
+  default UpdateResult write(List<Mutation> mutations, List<Update> updates) {
+    return transact(new UpdateBody(mutations, updates)).get();
+  }
+
+  /** Applies one update, see {@link #write(List, List)}. */
+  default UpdateResult update(Update update) {
+    Given.notNull(update, "update");
+    return write(List.of(), List.of(update));
+  }
 
   /** As {@link #putStream(byte[], InputStream, long)}, of a value that never expires. */
   default Commit putStream(byte[] key, InputStream value) {
@@ -197,6 +222,17 @@ public interface ReplicatedKv {
       return get(key, options) != null;
     } catch (LargeValueException e) {
       return true;
+    }
+  }
+
+  /**
+   * When the value of a key expires, by the clock of the group; linearizable. Empty if the key has
+   * no value, or one that never expires. {@link Update#expireAfter} changes it.
+   */
+  default Optional<Instant> expiryOf(byte[] key) {
+    try (MvccCursor cursor = openCursor(KeyRange.only(key))) {
+      long expireAt = cursor.next() ? cursor.expireAt() : 0;
+      return expireAt == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(expireAt >>> 16));
     }
   }
 
@@ -393,8 +429,20 @@ public interface ReplicatedKv {
   /** See {@link #deletePrefix}. */
   CompletableFuture<Commit> deletePrefixAsync(byte[] prefix);
 
-  /** See {@link #write}. */
+  /** See {@link #write(List)}. */
   CompletableFuture<Commit> writeAsync(List<Mutation> mutations);
+
+  /** See {@link #write(List, List)}. */
+  default CompletableFuture<UpdateResult> writeAsync(
+      List<Mutation> mutations, List<Update> updates) {
+    return transactAsync(new UpdateBody(mutations, updates)).thenApply(Supplier::get);
+  }
+
+  /** See {@link #update}. */
+  default CompletableFuture<UpdateResult> updateAsync(Update update) {
+    Given.notNull(update, "update");
+    return writeAsync(List.of(), List.of(update));
+  }
 
   /**
    * See {@link #transact}. The body runs on a thread of the library, as callbacks do. No thread
@@ -441,6 +489,25 @@ public interface ReplicatedKv {
    */
   default <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
     return new KvMap<>(this, new MapFormat<>(prefix, keys, values));
+  }
+
+  /**
+   * The counter in one key. It costs nothing to make.
+   *
+   * @param name its key, in UTF-8
+   */
+  default Counter counter(String name) {
+    return new Counter(this, name, null);
+  }
+
+  /**
+   * A source of unique numbers.
+   *
+   * @param name the key of its counter, in UTF-8
+   * @param blockSize how many numbers one write reserves, 1 or more
+   */
+  default Sequence sequence(String name, int blockSize) {
+    return new Sequence(counter(name), blockSize);
   }
 
   /**

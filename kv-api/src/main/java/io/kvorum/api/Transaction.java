@@ -57,6 +57,16 @@ public interface Transaction {
    */
   List<KeyValue> scan(KeyRange range, int limit);
 
+  /**
+   * The timestamp from which the value that this transaction sees is invisible; that counts as a
+   * read. It is 0 if there is no value, if it never expires, or if the implementation cannot tell.
+   * A time to live that this transaction has given is counted from {@link #readTimestamp}.
+   */
+  default long expireAt(byte[] key) {
+    Given.notNull(key, "key");
+    return 0;
+  }
+
   /** Writes a value that never expires. */
   default void put(byte[] key, byte[] value) {
     put(key, value, 0);
@@ -94,6 +104,24 @@ public interface Transaction {
       put(to, value);
     }
     return value != null;
+  }
+
+  /**
+   * Applies an update. One with a condition reads the key. An add, min or max does not: the log
+   * applies it at the commit, so other writes of the key are no conflict, and an overflow ends
+   * {@code transact}. A {@link #get} of the key afterwards returns the new number, and counts as a
+   * read.
+   *
+   * @return false if the condition does not hold; the transaction goes on without this update
+   */
+  default boolean update(Update update) {
+    Given.notNull(update, "update");
+    Mutation before = UpdateBody.current(this, update.key());
+    Mutation after = update.applyTo(before);
+    if (after != null && after != before) {
+      UpdateBody.write(this, after);
+    }
+    return after != null;
   }
 
   /** Deletes one key, whether or not it exists. */

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,13 +92,13 @@ public final class TransactionMap<K, V> {
     return found;
   }
 
-  /** Writes a value if the key has this other one; false if it has not. */
+  /** Writes a value if the key has this other one, and keeps its expiry; false if it has not. */
   public boolean replace(K key, V expected, V value) {
     Given.notNull(expected, "expected");
     byte[] stored = format.key(key);
     boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
     if (isExpected) {
-      put(key, value);
+      rewrite(key, value);
     }
     return isExpected;
   }
@@ -131,17 +132,33 @@ public final class TransactionMap<K, V> {
 
   /**
    * Writes what the function makes of the value, which is null when there is none. If it makes
-   * null, the value is removed.
+   * null, the value is removed. The expiry stays.
    *
    * @return the new value, or null
    */
   public @Nullable V compute(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
+    return computeAndWrite(key, function, made -> rewrite(key, made));
+  }
+
+  /** The same, with a new value that expires so long after the commit. */
+  public @Nullable V compute(
+      K key,
+      BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
+      Duration timeToLive) {
+    Given.notNull(timeToLive, "timeToLive");
+    return computeAndWrite(key, function, made -> put(key, made, timeToLive));
+  }
+
+  private @Nullable V computeAndWrite(
+      K key,
+      BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
+      Consumer<V> write) {
     Given.notNull(function, "function");
     V found = get(key);
     V made = function.apply(key, found);
     if (made != null) {
-      put(key, made);
+      write.accept(made);
     } else if (found != null) {
       remove(key);
     }
@@ -150,7 +167,7 @@ public final class TransactionMap<K, V> {
 
   /**
    * Writes this value if the key has none, else what the function makes of the present value and
-   * this one. If it makes null, the value is removed.
+   * this one. If it makes null, the value is removed. The expiry stays.
    *
    * @return the new value, or null
    */
@@ -159,6 +176,34 @@ public final class TransactionMap<K, V> {
     Given.notNull(value, "value");
     Given.notNull(function, "function");
     return compute(key, (same, found) -> found == null ? value : function.apply(found, value));
+  }
+
+  /** The same, with a new value that expires so long after the commit. */
+  public @Nullable V merge(
+      K key,
+      V value,
+      BiFunction<? super V, ? super V, ? extends @Nullable V> function,
+      Duration timeToLive) {
+    Given.notNull(value, "value");
+    Given.notNull(function, "function");
+    return compute(
+        key, (same, found) -> found == null ? value : function.apply(found, value), timeToLive);
+  }
+
+  /** Lets the value expire so long after the commit; false if there is none. */
+  public boolean expireAfter(K key, Duration timeToLive) {
+    return guarded().update(Update.expireAfter(format.key(key), timeToLive));
+  }
+
+  /* A put that keeps the expiry of a present value. */
+  private void rewrite(K key, V value) {
+    byte[] stored = format.key(key);
+    byte[] found = transaction.get(stored);
+    if (found == null) {
+      put(key, value);
+    } else {
+      boolean unused = guarded().update(Update.compareAndSet(stored, found, format.value(value)));
+    }
   }
 
   /* The transaction, for a write. */

@@ -5,10 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.Counter;
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -118,6 +122,26 @@ class DiskReserveTest {
           .filter(file -> file.toString().matches(".*[.](sst|log)"))
           .mapToLong(file -> file.toFile().length())
           .sum();
+    }
+  }
+
+  @Test
+  void ofAllUpdatesOnlyADeletePasses() {
+    NodeBuilder builder = new NodeBuilder().freeBytes(free::get);
+    free.set(200 << 20);
+    try (KvNode node = builder.dataDir(dir).diskReserve(100 << 20).start()) {
+      Awaitility.await().until(() -> node.featureLevel() == FeatureLevel.NEWEST);
+      KvMap<String, Long> map = node.kv().map("m/", Codec.utf8(), Codec.int64());
+      Counter counter = node.kv().counter("count");
+      map.put("k", 1L);
+      free.set(90 << 20);
+
+      Awaitility.await()
+          .untilAsserted(
+              () -> assertThatThrownBy(counter::increment).isInstanceOf(DiskFullException.class));
+      assertThatThrownBy(() -> node.kv().transact(tx -> tx.update(Update.add(bytes("count"), 1))))
+          .isInstanceOf(DiskFullException.class);
+      assertThat(map.remove("k", 1L)).isTrue();
     }
   }
 

@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.Counter;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.Update;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Request;
@@ -19,6 +21,8 @@ import io.kvorum.raft.FaultyRoute.Fault;
 import io.kvorum.rules.ShortTimeout;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -64,6 +68,50 @@ class ExactlyOnceTest {
       assertThat(commit.position().index()).isEqualTo(unused.position().index() + 1);
       assertThat(node.appliedPosition().index()).isEqualTo(commit.position().index() + 3);
       assertThat(node.kv().delete(KEY).position().index()).isEqualTo(commit.position().index() + 4);
+    }
+  }
+
+  @Test
+  void anUpdateWhoseAnswersAreLostIsAppliedOnceAndReturnsItsFirstResult() {
+    try (KvNode node = start()) {
+      Counter counter = node.kv().counter("count");
+      route.next(3, Fault.ANSWER_LOST);
+      assertThat(counter.add(5)).isEqualTo(5);
+      route.next(3, Fault.ANSWER_LOST);
+      assertThat(node.kv().update(Update.putIfAbsent(KEY, VALUE)).isApplied()).isTrue();
+      assertThat(route.left()).isZero();
+      assertThat(counter.get()).isEqualTo(5);
+      assertThat(route.seen)
+          .noneMatch(
+              request ->
+                  request instanceof Request.Once once
+                      && once.request() instanceof Request.OnePhase);
+
+      route.withoutSessions = true; // the control
+      route.next(3, Fault.ANSWER_LOST);
+      assertThat(counter.add(5)).isEqualTo(25);
+    }
+  }
+
+  @Test
+  void anUpdateInDoubtIsCommittedOnlyIfItsConditionHeld() {
+    try (KvNode node = start()) {
+      Commit unused = node.kv().put("other".getBytes(UTF_8), VALUE);
+      List<RequestOutcome> outcomes = new ArrayList<>();
+      for (int i = 0; i < 2; i++) {
+        route.next(1, Fault.UNDER_WAY);
+        RequestId id =
+            inDoubt(
+                () ->
+                    node.kv()
+                        .withTimeout(Duration.ofSeconds(2))
+                        .update(Update.putIfAbsent(KEY, VALUE)));
+        route.arrive().forEach(CompletableFuture::join);
+        outcomes.add(node.kv().outcomeOf(id));
+      }
+
+      assertThat(outcomes.get(0)).isInstanceOf(RequestOutcome.Committed.class);
+      assertThat(outcomes.get(1)).isEqualTo(NEVER);
     }
   }
 

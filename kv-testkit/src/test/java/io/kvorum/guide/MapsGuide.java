@@ -19,8 +19,11 @@ final class MapsGuide {
 
   // guide: counter
   static long countVisit(ReplicatedKv kv, String page) {
-    KvMap<String, Long> visits = kv.map("visits/", Codec.utf8(), Codec.int64());
-    return visits.merge(page, 1L, Long::sum);
+    return kv.counter("visits/" + page).increment();
+  }
+
+  static boolean isWithinLimit(ReplicatedKv kv, String user) {
+    return kv.counter("calls/" + user).withWindow(Duration.ofMinutes(1)).increment() <= 100;
   }
 
   // guide ends

@@ -7,10 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.Codec;
 import io.kvorum.api.CodecException;
 import io.kvorum.api.Commit;
+import io.kvorum.api.Counter;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Sequence;
 import io.kvorum.api.TransactionMap;
+import io.kvorum.api.Update;
+import io.kvorum.api.UpdateResult;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,6 +56,39 @@ class MapsGuideTest {
   void aCounterInOneCall() {
     assertThat(MapsGuide.countVisit(kv, "/")).isEqualTo(1);
     assertThat(MapsGuide.countVisit(kv, "/")).isEqualTo(2);
+    assertThat(MapsGuide.isWithinLimit(kv, "ann")).isTrue();
+    long unused = kv.counter("calls/ann").add(99);
+    assertThat(MapsGuide.isWithinLimit(kv, "ann")).isFalse();
+  }
+
+  @Test
+  void counters() {
+    // javadoc: Counter
+    Counter sold = kv.counter("sold/tea");
+    long now = sold.add(3);
+    // javadoc ends
+    // javadoc: Sequence
+    Sequence orders = kv.sequence("ids/orders", 100); // one write for 100 numbers
+    long id = orders.next();
+    // javadoc ends
+
+    assertThat(List.of(now, id, orders.next())).containsExactly(3L, 1L, 2L);
+  }
+
+  @Test
+  void updates() {
+    byte[] record = "record".getBytes(UTF_8);
+    byte[] name = "names/ann".getBytes(UTF_8);
+    byte[] id = {7};
+
+    // javadoc: Update
+    long highest = kv.update(Update.max(record, 42)).numbers().get(0);
+    UpdateResult claim = kv.update(Update.putIfAbsent(name, id));
+    byte[] owner = claim.isApplied() ? id : claim.found();
+    // javadoc ends
+
+    assertThat(highest).isEqualTo(42);
+    assertThat(owner).isEqualTo(id);
   }
 
   @Test
@@ -125,7 +162,7 @@ class MapsGuideTest {
   void maps() {
     // javadoc: KvMap
     KvMap<String, Long> visits = kv.map("counts/", Codec.utf8(), Codec.int64());
-    visits.merge("/home", 1L, Long::sum); // a counter: no visit is lost, none is counted twice
+    visits.merge("/home", 1L, Long::sum); // reads, computes and writes in one step
     Long home = visits.get("/home");
     List<String> pages = visits.stream().map(Map.Entry::getKey).toList(); // in order
     // javadoc ends

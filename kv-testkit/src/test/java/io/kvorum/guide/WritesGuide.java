@@ -8,6 +8,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.TryLaterException;
+import io.kvorum.api.Update;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,15 @@ final class WritesGuide {
   /** Renames a key: other readers see both changes or none. */
   Commit rename(byte[] from, byte[] to, byte[] value) {
     return kv.write(List.of(Mutation.put(to, value), Mutation.delete(from)));
+  }
+
+  // guide ends
+
+  // guide: updates
+  /** Registers a name and counts it, both or neither; false if the name is taken. */
+  boolean register(byte[] name, byte[] user, byte[] count) {
+    List<Update> updates = List.of(Update.putIfAbsent(name, user), Update.add(count, 1));
+    return kv.write(List.of(), updates).isApplied();
   }
 
   // guide ends

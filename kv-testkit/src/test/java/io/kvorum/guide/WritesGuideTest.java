@@ -26,6 +26,10 @@ class WritesGuideTest {
       assertThat(guide.size(bytes("b"), Runnable::run).join()).isEqualTo(5);
       unused = guide.login(bytes("session"), bytes("ann"));
       assertThat(kv.get(bytes("session"))).isEqualTo(bytes("ann"));
+      assertThat(guide.register(bytes("ann"), bytes("1"), bytes("names"))).isTrue();
+      assertThat(guide.register(bytes("ann"), bytes("2"), bytes("names"))).isFalse();
+      assertThat(kv.counter("names").get()).isEqualTo(1);
+
       cluster.stop("n1");
       assertThat(guide.save(bytes("a"), bytes("value"))).isFalse();
     }

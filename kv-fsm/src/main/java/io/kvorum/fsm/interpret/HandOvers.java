@@ -70,7 +70,8 @@ final class HandOvers {
       }
     }
     Outcome refusal = ofRanges(transaction.readRanges());
-    return refusal == null ? ofWrites(transaction.mutations()) : refusal;
+    refusal = refusal == null ? ofWrites(transaction.mutations()) : refusal;
+    return refusal == null ? ofWrites(Updates.asWrites(transaction.updates())) : refusal;
   }
 
   /** The same for all keys of some ranges. */

@@ -10,6 +10,7 @@ import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionRequest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +36,7 @@ public final class Interpreter {
   private final CommitRecords commits;
   private final SharedUploads shared;
   private final Uploads uploads;
+  private final Updates updates;
   private final LargeSweep sweep;
   private final HandOvers handOvers;
   private final Leases leases;
@@ -54,6 +56,7 @@ public final class Interpreter {
     this.handOvers = new HandOvers(batch, totals, locks, transactions);
     this.uploads = new Uploads(batch, totals, due, validation, handOvers, commits, shared);
     this.leases = new Leases(batch, totals, due, commits, validation, handOvers);
+    this.updates = new Updates(batch);
     this.sweep = new LargeSweep(batch, shared);
   }
 
@@ -141,7 +144,7 @@ public final class Interpreter {
   private Outcome carryOut(LogPosition position, Request request, long now) {
     try {
       if (request instanceof Request.Write write) {
-        return write(write, now);
+        return write.updates().isEmpty() ? write(write, now) : update(write, now);
       } else if (request instanceof Request.DeletePrefix delete) {
         return deletePrefix(delete, now);
       } else if (request instanceof Request.OnePhase onePhase) {
@@ -214,6 +217,28 @@ public final class Interpreter {
     return refusal == null ? new Outcome.Committed(now) : refusal;
   }
 
+  private Outcome update(Request.Write write, long now) {
+    InterpreterLimits.between(
+        write.updates().size(), 1, InterpreterLimits.WRITE_UPDATES, "the number of updates");
+    List<Mutation> touched = new ArrayList<>(write.mutations());
+    touched.addAll(Updates.asWrites(write.updates()));
+    Outcome refusal = handOvers.ofWrites(touched);
+    refusal = refusal == null ? validation.ofWrites(touched, now) : refusal;
+    if (refusal != null) {
+      return refusal;
+    }
+    Updates.Effect effect = updates.of(write.mutations(), write.updates(), now);
+    boolean writes = !effect.mutations().isEmpty();
+    if (writes) {
+      batch.applyMutationsRaft(effect.mutations(), List.of(), now, now);
+      commits.written(effect.mutations(), now);
+    }
+    batch.advanceTo(now); // so that a read can see what the updates have found
+    return effect.unmet() == null
+        ? new Outcome.Updated(now, writes, effect.numbers())
+        : effect.unmet();
+  }
+
   private Outcome deletePrefix(Request.DeletePrefix delete, long now) {
     byte @Nullable [] excluded = delete.excludePrefix();
     Outcome refusal = handOvers.ofRanges(Ranges.ofPrefix(delete.prefix(), excluded));
@@ -229,9 +254,10 @@ public final class Interpreter {
     Outcome refusal = handOvers.ofTransaction(onePhase.transaction());
     refusal = refusal == null ? validation.ofTransaction(onePhase.transaction(), now) : refusal;
     if (refusal == null) {
-      shared.check(onePhase.transaction());
-      shared.keep(onePhase.transaction());
-      shared.write(onePhase.transaction(), now);
+      TransactionRequest transaction = updates.resolve(onePhase.transaction(), now);
+      shared.check(transaction);
+      shared.keep(transaction);
+      shared.write(transaction, now);
       batch.advanceTo(now);
     }
     return refusal == null ? new Outcome.Committed(now) : refusal;
@@ -256,9 +282,13 @@ public final class Interpreter {
     if (totals.prepared() >= InterpreterLimits.PREPARED_TRANSACTIONS) {
       return PreparedLimit.ofPrepared(totals.prepared());
     }
-    shared.check(prepare.transaction());
-    long lifeMillis = prepare.isOfSeveral() ? validation.lifeMillis(prepare.transaction(), now) : 0;
-    return transactions.prepare(prepare, lifeMillis, now);
+    TransactionRequest transaction = updates.resolve(prepare.transaction(), now);
+    shared.check(transaction);
+    long lifeMillis = prepare.isOfSeveral() ? validation.lifeMillis(transaction, now) : 0;
+    return transactions.prepare(
+        new Request.Prepare(prepare.id(), transaction, prepare.lockMillis(), prepare.partners()),
+        lifeMillis,
+        now);
   }
 
   private Outcome handOver(Request.HandOver request, long now) {

@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.TransactionRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +15,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InterpreterLimits {
 
-  /** Most mutations and read keys of one transaction, together. */
+  /** Most mutations, updates and read keys of one transaction, together. */
   public static final int TRANSACTION_KEYS = 65_536;
 
   /** Most bytes of keys, values and bounds of one transaction. */
   public static final long TRANSACTION_BYTES = 32L << 20;
+
+  /** Most updates of one write: its session remembers their numbers. */
+  public static final int WRITE_UPDATES = 1_024;
+
+  /** The longest value that the outcome of an update holds: its session remembers that, too. */
+  public static final int FOUND_BYTES = 256;
 
   /** Most ranges that one transaction has read. */
   public static final int READ_RANGES = 64;
@@ -88,13 +95,23 @@ public final class InterpreterLimits {
    * @throws InvalidArgumentException naming the limit
    */
   public static void check(TransactionRequest transaction) {
-    long keys = (long) transaction.mutations().size() + transaction.readKeys().size();
+    long keys =
+        (long) transaction.mutations().size()
+            + transaction.readKeys().size()
+            + transaction.updates().size();
     atMost(keys, TRANSACTION_KEYS, "mutations and read keys");
     atMost(transaction.readRanges().size(), READ_RANGES, "read ranges");
     long bytes = 0;
     for (Mutation mutation : transaction.mutations()) {
       bytes += mutation.key().length;
       bytes += mutation instanceof Mutation.Put put ? put.value().length : 0;
+    }
+    for (Update update : transaction.updates()) {
+      if (!update.kind().isNumeric()) {
+        throw new InvalidArgumentException(
+            "a transaction carries updates of numbers only; it decides " + update + " by reading");
+      }
+      bytes += update.key().length + Long.BYTES;
     }
     for (byte[] key : transaction.readKeys()) {
       bytes += key.length;

@@ -39,6 +39,7 @@ public final class Proposable {
 
   private static boolean isEmpty(TransactionRequest transaction) {
     return transaction.mutations().isEmpty()
+        && transaction.updates().isEmpty()
         && transaction.readKeys().isEmpty()
         && transaction.readRanges().isEmpty();
   }

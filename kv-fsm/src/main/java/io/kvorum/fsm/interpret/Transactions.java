@@ -40,7 +40,8 @@ final class Transactions {
   @Nullable Outcome known(Request.Prepare prepare, long now) {
     TransactionState state = stateAt(prepare.id(), now);
     if (state instanceof TransactionState.Prepared prepared) {
-      return prepared.prepare().equals(prepare)
+      // Only the results of its updates are kept, so one with updates cannot be compared.
+      return !prepare.transaction().updates().isEmpty() || prepared.prepare().equals(prepare)
           ? new Outcome.Prepared(prepared.preparedTs(), prepared.lifeMillis())
           : new Outcome.Invalid(
               "transaction " + prepare.id() + " is prepared already, with another content");

@@ -131,6 +131,7 @@ final class Validation {
 
   private @Nullable Outcome lockOn(TransactionRequest transaction, long now) {
     Outcome locked = lockOnWrites(transaction.mutations(), now);
+    locked = locked == null ? lockOnWrites(Updates.asWrites(transaction.updates()), now) : locked;
     if (locked != null) {
       return locked;
     }

@@ -18,6 +18,15 @@
  * could be read when the transaction read; one below the watermark is {@code StartTooOld}. {@code
  * Write} and {@code DeletePrefix} check no versions.
  *
+ * <p><b>Updates.</b> {@link io.kvorum.api.Update#applyTo} turns an update into a mutation, from the
+ * value that its key has at the time of the request. Updates check no versions; for locks and
+ * holdings they are writes. A {@code Write} with updates is {@code Updated}, with the resulting
+ * numbers. If a condition does not hold or a value is large, it is {@code Unmet}: nothing is
+ * written, and its time passes, so a read there sees the value that was found. An overflow, a value
+ * that is no number, and a key with both a mutation and an update are {@code Invalid}. A
+ * transaction carries updates of numbers only. {@code Prepare} computes their results, and from
+ * then on the transaction counts as having read those keys and written the results.
+ *
  * <p><b>Locks.</b> A prepared transaction holds a lock on each key it writes, on each key it has
  * read, and on each range it has read. Until it ends, the others are refused with {@code Locked}:
  *

@@ -6,13 +6,64 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.internal.LeaseReply;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** What became of one request: the same value on every replica. */
 public sealed interface Outcome {
 
   /** It was carried out, at this commit timestamp. */
   record Committed(long commitTs) implements Outcome {}
+
+  /**
+   * A write with updates was carried out, at this commit timestamp.
+   *
+   * @param hasWritten false if all numbers stayed as they were
+   * @param numbers the result of each add, min and max
+   */
+  record Updated(long commitTs, boolean hasWritten, List<Long> numbers) implements Outcome {
+    public Updated {
+      numbers = List.copyOf(numbers);
+    }
+  }
+
+  /**
+   * It was refused: the condition of an update does not hold, or its key has a large value.
+   *
+   * @param ts a read at this timestamp sees what the update has found
+   * @param index of the update
+   * @param found the stored value of its key; null if there is none, or it is left out
+   * @param isLeftOut whether the key has a value that is too long for an outcome
+   */
+  record Unmet(long ts, int index, byte @Nullable [] found, boolean isLeftOut) implements Outcome {
+    @Override
+    public boolean equals(Object o) {
+      return o instanceof Unmet other
+          && ts == other.ts
+          && index == other.index
+          && Arrays.equals(found, other.found)
+          && isLeftOut == other.isLeftOut;
+    }
+
+    @Override
+    public int hashCode() {
+      return Objects.hash(ts, index, Arrays.hashCode(found), isLeftOut);
+    }
+
+    /** The length of the value: values stay out of logs. */
+    @Override
+    public String toString() {
+      String value = found == null ? "nothing" : found.length + " bytes";
+      return "Unmet[ts="
+          + ts
+          + ", index="
+          + index
+          + ", found="
+          + (isLeftOut ? "left out" : value)
+          + "]";
+    }
+  }
 
   /**
    * It was refused: the key has a version newer than the request allows, or what was read of it has

@@ -8,6 +8,8 @@ import io.kvorum.fsm.wire.WireProto.DuplicateProto;
 import io.kvorum.fsm.wire.WireProto.LockedProto;
 import io.kvorum.fsm.wire.WireProto.OutcomeProto;
 import io.kvorum.fsm.wire.WireProto.OutcomesRecordProto;
+import io.kvorum.fsm.wire.WireProto.UnmetProto;
+import io.kvorum.fsm.wire.WireProto.UpdatedProto;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -60,6 +62,14 @@ public final class Outcomes {
     OutcomeProto.Builder proto = OutcomeProto.newBuilder();
     if (outcome instanceof Outcome.Committed committed) {
       proto.setCommittedTs(committed.commitTs());
+    } else if (outcome instanceof Outcome.Updated updated) {
+      proto.setUpdated(
+          UpdatedProto.newBuilder()
+              .setCommitTs(updated.commitTs())
+              .setHasWritten(updated.hasWritten())
+              .addAllNumbers(updated.numbers()));
+    } else if (outcome instanceof Outcome.Unmet unmet) {
+      proto.setUnmet(toProto(unmet));
     } else if (outcome instanceof Outcome.Conflict conflict) {
       proto.setConflict(toProto(conflict));
     } else if (outcome instanceof Outcome.Invalid invalid) {
@@ -126,6 +136,17 @@ public final class Outcomes {
         new LogPosition(duplicate.getTerm(), duplicate.getIndex()));
   }
 
+  private static UnmetProto toProto(Outcome.Unmet unmet) {
+    UnmetProto.Builder proto = UnmetProto.newBuilder().setTs(unmet.ts()).setIndex(unmet.index());
+    byte[] found = unmet.found();
+    if (found != null) {
+      proto.setValue(UnsafeByteOperations.unsafeWrap(found));
+    } else if (unmet.isLeftOut()) {
+      proto.setLeftOut(true);
+    }
+    return proto.build();
+  }
+
   private static ConflictProto toProto(Outcome.Conflict conflict) {
     return ConflictProto.newBuilder()
         .setKind(
@@ -140,6 +161,21 @@ public final class Outcomes {
     checkKnown(RequestDecoder.isKnown(outcome));
     return switch (outcome.getKindCase()) {
       case COMMITTED_TS -> new Outcome.Committed(outcome.getCommittedTs());
+      case UPDATED -> {
+        UpdatedProto updated = outcome.getUpdated();
+        checkKnown(RequestDecoder.isKnown(updated));
+        yield new Outcome.Updated(
+            updated.getCommitTs(), updated.getHasWritten(), updated.getNumbersList());
+      }
+      case UNMET -> {
+        UnmetProto unmet = outcome.getUnmet();
+        checkKnown(RequestDecoder.isKnown(unmet) && unmet.getIndex() >= 0);
+        yield new Outcome.Unmet(
+            unmet.getTs(),
+            unmet.getIndex(),
+            unmet.hasValue() ? unmet.getValue().toByteArray() : null,
+            unmet.getLeftOut());
+      }
       case CONFLICT ->
           new Outcome.Conflict(
               kind(outcome.getConflict()), outcome.getConflict().getKey().toByteArray());

@@ -3,6 +3,7 @@ package io.kvorum.fsm.wire;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.api.internal.LeaseBatch;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -33,6 +34,9 @@ public sealed interface Request {
   /** From this level on the state machine keeps leases, and grants locks. */
   int LEASE_LEVEL = 3;
 
+  /** From this level on the log applies updates. */
+  int UPDATES_LEVEL = 3;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -42,6 +46,9 @@ public sealed interface Request {
   }
 
   private static int levelOf(TransactionRequest transaction) {
+    if (!transaction.updates().isEmpty()) {
+      return UPDATES_LEVEL;
+    }
     return transaction.copies().isEmpty() ? levelOf(transaction.mutations()) : PARTS_LEVEL;
   }
 
@@ -55,18 +62,25 @@ public sealed interface Request {
   }
 
   /**
-   * Write all mutations at one commit timestamp, without a conflict check.
+   * Write all mutations and apply all updates at one commit timestamp, without a conflict check.
    *
-   * @param mutations at least one; the last mutation of a key wins
+   * @param mutations at least one, unless there are updates; the last mutation of a key wins
+   * @param updates of other keys than the mutations
    */
-  record Write(List<Mutation> mutations) implements Request {
+  record Write(List<Mutation> mutations, List<Update> updates) implements Request {
     public Write {
       mutations = List.copyOf(mutations);
+      updates = List.copyOf(updates);
+    }
+
+    /** One without updates. */
+    public Write(List<Mutation> mutations) {
+      this(mutations, List.of());
     }
 
     @Override
     public int level() {
-      return levelOf(mutations);
+      return updates.isEmpty() ? levelOf(mutations) : UPDATES_LEVEL;
     }
   }
 
@@ -123,7 +137,7 @@ public sealed interface Request {
 
     @Override
     public int level() {
-      return isOfSeveral() ? GROUPS_LEVEL : levelOf(transaction);
+      return Math.max(isOfSeveral() ? GROUPS_LEVEL : 1, levelOf(transaction));
     }
 
     /** Whether the transaction has parts in other groups. */

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.wire;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.WireProto.BeginHistoryProto;
 import io.kvorum.fsm.wire.WireProto.DeletePrefixProto;
 import io.kvorum.fsm.wire.WireProto.FinishUploadProto;
@@ -19,8 +22,10 @@ import io.kvorum.fsm.wire.WireProto.RequestProto;
 import io.kvorum.fsm.wire.WireProto.SessionProto;
 import io.kvorum.fsm.wire.WireProto.TransactionIdProto;
 import io.kvorum.fsm.wire.WireProto.TransactionProto;
+import io.kvorum.fsm.wire.WireProto.UpdateProto;
 import io.kvorum.fsm.wire.WireProto.UploadPartsProto;
 import io.kvorum.fsm.wire.WireProto.UploadProto;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -73,7 +78,9 @@ final class RequestDecoder {
     return switch (request.getKindCase()) {
       case WRITE -> {
         checkKnown(request.getWrite(), "write");
-        yield new Request.Write(toMutations(request.getWrite().getMutationsList()));
+        yield new Request.Write(
+            toMutations(request.getWrite().getMutationsList()),
+            toUpdates(request.getWrite().getUpdatesList()));
       }
       case DELETE_PREFIX -> {
         DeletePrefixProto delete = request.getDeletePrefix();
@@ -234,7 +241,8 @@ final class RequestDecoder {
         toMutations(transaction.getMutationsList()),
         readKeys,
         toRanges(transaction.getReadRangesList()),
-        toCopies(transaction.getCopiesList()));
+        toCopies(transaction.getCopiesList()),
+        toUpdates(transaction.getUpdatesList()));
   }
 
   private static List<LargeCopy> toCopies(List<LargeCopyProto> protos) {
@@ -286,6 +294,51 @@ final class RequestDecoder {
       }
       case KIND_NOT_SET -> throw new MalformedCommandException("an empty mutation", null);
     };
+  }
+
+  private static List<Update> toUpdates(List<UpdateProto> protos) {
+    if (protos.isEmpty()) {
+      return List.of();
+    }
+    List<Update> updates = new ArrayList<>(protos.size());
+    for (UpdateProto proto : protos) {
+      Update update;
+      try {
+        update = toUpdate(proto);
+      } catch (InvalidArgumentException e) {
+        throw new MalformedCommandException("a command with a bad update: " + e.getMessage(), e);
+      }
+      // Also finds fields that this kind does not have.
+      checkKnown(RequestEncoder.toProto(update).equals(proto), "update");
+      updates.add(update);
+    }
+    return updates;
+  }
+
+  private static Update toUpdate(UpdateProto proto) {
+    byte[] key = proto.getKey().toByteArray();
+    byte[] value = proto.getValue().toByteArray();
+    Duration timeToLive = Duration.ofMillis(proto.getLiveMillis());
+    Update update =
+        switch (proto.getKind()) {
+          case ADD -> Update.add(key, Codec.int64().decode(value));
+          case MIN -> Update.min(key, Codec.int64().decode(value));
+          case MAX -> Update.max(key, Codec.int64().decode(value));
+          case PUT_IF_ABSENT -> Update.putIfAbsent(key, value);
+          case COMPARE_AND_SET ->
+              Update.compareAndSet(key, proto.getExpected().toByteArray(), value);
+          case COMPARE_AND_DELETE ->
+              Update.compareAndDelete(key, proto.getExpected().toByteArray());
+          case EXPIRE -> Update.expireAfter(key, timeToLive);
+          case UNSPECIFIED, UNRECOGNIZED ->
+              throw new MalformedCommandException("an update of an unknown kind", null);
+        };
+    if (timeToLive.isZero()) {
+      return update;
+    }
+    return proto.getReplacesExpiry()
+        ? update.withTimeToLive(timeToLive)
+        : update.withTimeToLiveIfAbsent(timeToLive);
   }
 
   private static boolean isExpiry(long expireAt, long liveMillis) {

@@ -3,6 +3,7 @@ package io.kvorum.fsm.wire;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.WireProto.BeginHistoryProto;
 import io.kvorum.fsm.wire.WireProto.ClockProto;
 import io.kvorum.fsm.wire.WireProto.DecideProto;
@@ -22,6 +23,7 @@ import io.kvorum.fsm.wire.WireProto.RoutesProto;
 import io.kvorum.fsm.wire.WireProto.SessionProto;
 import io.kvorum.fsm.wire.WireProto.TransactionIdProto;
 import io.kvorum.fsm.wire.WireProto.TransactionProto;
+import io.kvorum.fsm.wire.WireProto.UpdateProto;
 import io.kvorum.fsm.wire.WireProto.UploadPartsProto;
 import io.kvorum.fsm.wire.WireProto.UploadProto;
 import io.kvorum.fsm.wire.WireProto.WatermarkProto;
@@ -44,6 +46,9 @@ final class RequestEncoder {
       WriteProto.Builder mutations = WriteProto.newBuilder();
       for (Mutation mutation : write.mutations()) {
         mutations.addMutations(toProto(mutation));
+      }
+      for (Update update : write.updates()) {
+        mutations.addUpdates(toProto(update));
       }
       proto.setWrite(mutations);
     } else if (inner instanceof Request.DeletePrefix delete) {
@@ -198,6 +203,9 @@ final class RequestEncoder {
     for (Mutation mutation : transaction.mutations()) {
       proto.addMutations(toProto(mutation));
     }
+    for (Update update : transaction.updates()) {
+      proto.addUpdates(toProto(update));
+    }
     for (byte[] key : transaction.readKeys()) {
       proto.addReadKeys(UnsafeByteOperations.unsafeWrap(key));
     }
@@ -249,5 +257,16 @@ final class RequestEncoder {
       proto.setDelete(true);
     }
     return proto.build();
+  }
+
+  static UpdateProto toProto(Update update) {
+    return UpdateProto.newBuilder()
+        .setKind(UpdateProto.Kind.valueOf(update.kind().name()))
+        .setKey(UnsafeByteOperations.unsafeWrap(update.key()))
+        .setExpected(UnsafeByteOperations.unsafeWrap(update.expected()))
+        .setValue(UnsafeByteOperations.unsafeWrap(update.value()))
+        .setLiveMillis(update.timeToLiveMillis())
+        .setReplacesExpiry(!update.keepsExpiry())
+        .build();
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.fsm.wire;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -16,19 +17,33 @@ import java.util.Objects;
  * @param readKeys the keys it has read one by one, present or absent
  * @param readRanges the ranges it has scanned, cut to what it has seen of them
  * @param copies large values that it gives to more keys; each key once
+ * @param updates of numbers, which the log applies without a conflict check; none has the key of a
+ *     mutation
  */
 public record TransactionRequest(
     long startTs,
     List<Mutation> mutations,
     List<byte[]> readKeys,
     List<KeyRange> readRanges,
-    List<LargeCopy> copies) {
+    List<LargeCopy> copies,
+    List<Update> updates) {
 
   public TransactionRequest {
     mutations = List.copyOf(mutations);
     readKeys = List.copyOf(readKeys);
     readRanges = List.copyOf(readRanges);
     copies = List.copyOf(copies);
+    updates = List.copyOf(updates);
+  }
+
+  /** One without updates. */
+  public TransactionRequest(
+      long startTs,
+      List<Mutation> mutations,
+      List<byte[]> readKeys,
+      List<KeyRange> readRanges,
+      List<LargeCopy> copies) {
+    this(startTs, mutations, readKeys, readRanges, copies, List.of());
   }
 
   /** One that copies nothing. */
@@ -44,12 +59,13 @@ public record TransactionRequest(
         && mutations.equals(other.mutations)
         && byContent(readKeys).equals(byContent(other.readKeys))
         && readRanges.equals(other.readRanges)
-        && copies.equals(other.copies);
+        && copies.equals(other.copies)
+        && updates.equals(other.updates);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(startTs, mutations, byContent(readKeys), readRanges, copies);
+    return Objects.hash(startTs, mutations, byContent(readKeys), readRanges, copies, updates);
   }
 
   private static List<ByteBuffer> byContent(List<byte[]> keys) {

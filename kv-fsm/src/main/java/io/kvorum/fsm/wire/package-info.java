@@ -9,7 +9,7 @@
  *   client's part= Command { version, requests }            one or many requests
  *   leader's part= Command { clock_hint, version? }         appended; version: if above 1
  *   request      = body, (once | next)?                     either: at most once
- *   body         = Write { mutation... }                    all at one commit timestamp
+ *   body         = Write { mutation..., update... }         all at one commit timestamp
  *                | DeletePrefix { prefix, exclude_prefix? }
  *                | OnePhase { transaction }
  *                | Prepare { id, transaction, lock_millis, partner... }
@@ -36,7 +36,7 @@
  *                | Received { move, mutation... }           since version 2
  *   once         = session, sequence, acknowledged_below    0: nothing is said
  *   next         = skipped, acknowledged_more               see below
- *   transaction  = start_ts, mutation..., read_key..., read_range(start?, end?)...
+ *   transaction  = start_ts, mutation..., read_key..., read_range(start?, end?)..., update...
  *   step         = entry, acquire | keep | release | announce | withdraw
  *   part         = sha256(32) length(u32)                   bytes beside the log
  *   id           = high, low                                128 bits, made by who begins it; high
@@ -44,6 +44,7 @@
  *                                                           are several
  *   mutation     = key, put(value), expiry
  *                | key, delete(true)
+ *   update       = kind, key, expected, value, live_millis, replaces_expiry     since version 3
  *   expiry       = expire_at                                0: never
  *                | live_millis                              since version 2
  *   reply        = version, term, index, outcome...         one outcome a request, in order
@@ -52,6 +53,8 @@
  *                | already_committed_ts | already_aborted
  *                | conflict(kind, key) | locked(key, holder id) | start_too_old(oldest)
  *                | not_prepared | invalid(why)
+ *                | updated(commit_ts, has_written, number...)
+ *                | unmet(ts, index, (value | left_out)?)
  *                | duplicate(outcome, term, index) | fenced
  *                | session_unknown | sequence_forgotten(oldest)
  *                | upload_unknown | uploads_open(count) | not_held(key)
@@ -96,7 +99,7 @@
  *   <li>2 adds RaiseLevel, values whose time to live begins with their commit, transactions over
  *       several groups (partners, Settled and Decide), Routes, what hands ranges over, and
  *       UploadParts. Of the release 0.2.
- *   <li>3 adds BeginHistory and Lease.
+ *   <li>3 adds BeginHistory, Lease and updates.
  * </ul>
  */
 @NullMarked

@@ -7,6 +7,7 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.StoreKind;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.Part;
@@ -17,6 +18,7 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -214,6 +216,59 @@ final class InterpreterGoldenTest {
     }
     int length = String.join("", chunks).length();
     return new Request.FinishUpload(upload, bytes(key), chunks.length, length, checksum, 0);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void updates(StoreKind kind) throws IOException {
+    byte[] n = bytes("n");
+    byte[] k = bytes("k");
+    Duration life = Duration.ofSeconds(1);
+    golden(
+        kind,
+        "updates.txt",
+        t -> {
+          t.say("numbers; one that stays the same writes nothing");
+          t.play(
+              10,
+              update(Update.add(n, 5), Update.add(n, -2)),
+              update(Update.max(n, 3)),
+              update(Update.min(n, -1)),
+              update(Update.add(n, Long.MIN_VALUE)));
+          t.say("conditions; one that does not hold refuses the whole write");
+          t.play(
+              20,
+              update(Update.putIfAbsent(k, bytes("a"))),
+              update(Update.add(n, 1), Update.putIfAbsent(k, bytes("b"))),
+              update(Update.compareAndSet(k, bytes("a"), bytes("c"))),
+              update(Update.add(k, 1)),
+              update(Update.compareAndDelete(k, bytes("c"))),
+              update(Update.expireAfter(k, life)));
+          t.showCommits();
+          t.say("a repeated request gets its first number");
+          t.play(30, new Request.OpenSession(60_000));
+          t.play(40, once(30, 1, update(Update.add(n, 10))), update(Update.add(n, 1)));
+          t.play(50, once(30, 1, update(Update.add(n, 10))));
+          t.say("an update is no conflict for a transaction, and a prepared one locks its key");
+          TransactionRequest old =
+              new TransactionRequest(
+                  1, List.of(), List.of(), List.of(), List.of(), List.of(Update.add(n, 100)));
+          t.play(
+              60,
+              new Request.OnePhase(old),
+              new Request.Prepare(T1, old, 1_000),
+              update(Update.add(n, 1)));
+          t.play(70, new Request.Commit(T1));
+          t.say("an add keeps the expiry, and begins anew after it");
+          Request counting = update(Update.add(k, 1).withTimeToLiveIfAbsent(life));
+          t.play(SECOND, counting);
+          t.play(2 * SECOND - 1, counting);
+          t.play(2 * SECOND, counting);
+        });
+  }
+
+  private static Request update(Update... updates) {
+    return new Request.Write(List.of(), List.of(updates));
   }
 
   private static TransactionRequest transaction(long startTs, String readKey) {

@@ -8,6 +8,7 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.StoreKind;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
@@ -20,9 +21,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import net.jqwik.api.Example;
@@ -104,6 +107,22 @@ class InterpreterProperties {
     }
     assertThat(atOnce).hasSizeGreaterThan(10);
     assertThat(prepared).hasSizeGreaterThan(10);
+  }
+
+  /** The commands of the seeds apply each kind of update, or the model compares nothing. */
+  @Example
+  void eachKindOfUpdateIsApplied() {
+    Set<Update.Kind> applied = new HashSet<>();
+    for (long seed = 0; seed < 300; seed++) {
+      play(
+          seed,
+          (request, outcome) -> {
+            if (request instanceof Request.Write write && outcome instanceof Outcome.Updated) {
+              write.updates().forEach(update -> applied.add(update.kind()));
+            }
+          });
+    }
+    assertThat(applied).containsExactlyInAnyOrder(Update.Kind.values());
   }
 
   /** Shows what becomes of each request that a seed makes. */

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.Outcome;
@@ -13,9 +15,12 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.io.ByteArrayOutputStream;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -171,13 +176,17 @@ final class PlainModel {
   }
 
   private Outcome carryOut(Request request, long now) {
-    boolean elsewhere = holdings != null && Boolean.FALSE.equals(holdings.isHere(request));
+    boolean elsewhere =
+        holdings != null && Boolean.FALSE.equals(holdings.isHere(asDeletes(request)));
     return elsewhere ? new Outcome.NotHeld(new byte[0]) : carryOutHere(request, now);
   }
 
   private Outcome carryOutHere(Request request, long now) {
     if (request instanceof Request.Fence) {
       return new Outcome.Fenced();
+    } else if (request instanceof Request.Write write && !write.updates().isEmpty()) {
+      Outcome locked = lockOnWrites(asDeletes(write.mutations(), write.updates()));
+      return locked != null ? locked : update(write, now);
     } else if (request instanceof Request.Write write) {
       Outcome locked = lockOnWrites(write.mutations());
       return locked != null ? locked : commit(write.mutations(), now);
@@ -186,7 +195,11 @@ final class PlainModel {
     } else if (request instanceof Request.OnePhase onePhase) {
       Outcome refusal = refusal(onePhase.transaction(), now);
       refusal = refusal == null ? refusalOfCopies(onePhase.transaction()) : refusal;
-      return refusal != null ? refusal : commit(onePhase.transaction(), now);
+      if (refusal != null) {
+        return refusal;
+      }
+      TransactionRequest resolved = resolved(onePhase.transaction(), now);
+      return resolved == null ? new Outcome.Invalid("") : commit(resolved, now);
     } else if (request instanceof Request.Prepare prepare) {
       return prepare(prepare, now);
     } else if (request instanceof Request.Commit commit) {
@@ -255,6 +268,134 @@ final class PlainModel {
       return uploads.remove(abort.upload()) == null ? new Outcome.UploadUnknown() : committed(now);
     }
     return committed(Math.max(now, ((Request.Clock) request).atLeast()));
+  }
+
+  /* For holdings and locks an update is a write of its key. */
+  private static Request asDeletes(Request request) {
+    if (request instanceof Request.Write write) {
+      return new Request.Write(asDeletes(write.mutations(), write.updates()));
+    }
+    return request instanceof Request.OnePhase one
+        ? new Request.OnePhase(asDeletes(one.transaction()))
+        : request;
+  }
+
+  private static TransactionRequest asDeletes(TransactionRequest of) {
+    return new TransactionRequest(
+        of.startTs(), asDeletes(of.mutations(), of.updates()), of.readKeys(), of.readRanges());
+  }
+
+  private static List<Mutation> asDeletes(List<Mutation> mutations, List<Update> updates) {
+    return Stream.concat(
+            mutations.stream(), updates.stream().map(one -> Mutation.delete(one.key())))
+        .toList();
+  }
+
+  private Outcome update(Request.Write write, long now) {
+    List<Mutation> all = new ArrayList<>(write.mutations());
+    Outcome outcome = evaluate(write.updates(), all, now);
+    if (outcome instanceof Outcome.Updated) {
+      commit(all, now);
+    } else if (outcome instanceof Outcome.Unmet) {
+      last = now;
+    }
+    return outcome;
+  }
+
+  /* Null: it is refused. */
+  private @Nullable TransactionRequest resolved(TransactionRequest of, long now) {
+    if (of.updates().isEmpty()) {
+      return of;
+    }
+    List<Mutation> all = new ArrayList<>(of.mutations());
+    List<byte[]> read = new ArrayList<>(of.readKeys());
+    of.updates().forEach(update -> read.add(update.key()));
+    return evaluate(of.updates(), all, now) instanceof Outcome.Updated
+        ? new TransactionRequest(now - 1, all, read, of.readRanges(), of.copies())
+        : null;
+  }
+
+  /* Appends the results to the mutations. It does not use Update.applyTo, which it checks. */
+  private Outcome evaluate(List<Update> updates, List<Mutation> mutations, long now) {
+    Map<ByteBuffer, Cell> results = new LinkedHashMap<>();
+    List<Long> numbers = new ArrayList<>();
+    for (int i = 0; i < updates.size(); i++) {
+      Update update = updates.get(i);
+      byte[] key = update.key();
+      if (mutations.stream().anyMatch(mutation -> Arrays.equals(mutation.key(), key))) {
+        return new Outcome.Invalid("");
+      }
+      byte[] stored = get(key, now);
+      Cell cell =
+          stored == null
+              ? new Cell(null, 0)
+              : Objects.requireNonNull(keys.get(key)).lastEntry().getValue();
+      Cell before = results.getOrDefault(ByteBuffer.wrap(key), cell);
+      byte[] old = before.value();
+      boolean holds =
+          switch (update.kind()) {
+            case ADD, MIN, MAX -> true;
+            case PUT_IF_ABSENT -> old == null;
+            case COMPARE_AND_SET, COMPARE_AND_DELETE -> Arrays.equals(old, update.expected());
+            case EXPIRE -> old != null;
+          };
+      if (!holds || cell.large()) {
+        boolean isLong =
+            cell.large() || (stored != null && stored.length > InterpreterLimits.FOUND_BYTES);
+        return new Outcome.Unmet(now, i, isLong ? null : stored, isLong);
+      }
+      byte[] value =
+          switch (update.kind()) {
+            case ADD, MIN, MAX -> old == null ? update.value() : combined(update, old);
+            case PUT_IF_ABSENT, COMPARE_AND_SET -> update.value();
+            case COMPARE_AND_DELETE -> null;
+            case EXPIRE -> old;
+          };
+      if (update.kind().isNumeric()) {
+        if (value == null) {
+          return new Outcome.Invalid("");
+        }
+        numbers.add(Codec.int64().decode(value));
+        if (Arrays.equals(value, old) && update.keepsExpiry()) {
+          continue;
+        }
+      }
+      long own = -update.timeToLiveMillis(); // from the commit
+      results.put(
+          ByteBuffer.wrap(key),
+          new Cell(value, old != null && update.keepsExpiry() ? before.expireAt() : own));
+    }
+    results.forEach(
+        (key, cell) ->
+            mutations.add(
+                cell.value() == null
+                    ? Mutation.delete(bytes(key))
+                    : new Mutation.Put(
+                        bytes(key),
+                        cell.value(),
+                        Math.max(0, cell.expireAt()),
+                        Math.max(0, -cell.expireAt()))));
+    return new Outcome.Updated(now, !mutations.isEmpty(), numbers);
+  }
+
+  private static byte[] bytes(ByteBuffer key) {
+    byte[] bytes = new byte[key.remaining()];
+    key.duplicate().get(bytes);
+    return bytes;
+  }
+
+  /* Null: no number, or an overflow. */
+  private static byte @Nullable [] combined(Update update, byte[] old) {
+    if (old.length != 8) {
+      return null;
+    }
+    BigInteger a = BigInteger.valueOf(Codec.int64().decode(old));
+    BigInteger b = BigInteger.valueOf(Codec.int64().decode(update.value()));
+    BigInteger result =
+        update.kind() == Update.Kind.ADD
+            ? a.add(b)
+            : update.kind() == Update.Kind.MIN ? a.min(b) : a.max(b);
+    return result.bitLength() > 63 ? null : Codec.int64().encode(result.longValue());
   }
 
   private Outcome handOver(Request.HandOver step, long now) {
@@ -481,7 +622,7 @@ final class PlainModel {
         }
       }
     }
-    Outcome locked = lockOnWrites(transaction.mutations());
+    Outcome locked = lockOnWrites(asDeletes(transaction).mutations());
     return locked != null ? locked : lockOnReads(transaction);
   }
 
@@ -515,7 +656,7 @@ final class PlainModel {
   private Outcome prepare(Request.Prepare prepare, long now) {
     Pending pending = prepared.get(prepare.id());
     if (pending != null) {
-      return pending.prepare.equals(prepare)
+      return pending.prepare.equals(prepare) || !prepare.transaction().updates().isEmpty()
           ? new Outcome.Prepared(pending.preparedTs, pending.lifeMillis)
           : new Outcome.Invalid("");
     }
@@ -526,7 +667,7 @@ final class PlainModel {
     if (prepare.transaction().startTs() < oldest) {
       return new Outcome.StartTooOld(oldest);
     }
-    if (holdings != null && !holdings.holds(prepare.transaction())) {
+    if (holdings != null && !holdings.holds(asDeletes(prepare.transaction()))) {
       return new Outcome.NotHeld(new byte[0]);
     }
     Outcome refusal = refusal(prepare.transaction(), now);
@@ -535,8 +676,14 @@ final class PlainModel {
       return refusal;
     }
     long expireAt = prepare.lockMillis() == 0 ? 0 : now + prepare.lockMillis() * MILLI;
-    long lifeMillis = prepare.isOfSeveral() ? lifeMillis(prepare.transaction(), now) : 0;
-    prepared.put(prepare.id(), new Pending(now, expireAt, lifeMillis, prepare));
+    TransactionRequest resolved = resolved(prepare.transaction(), now);
+    if (resolved == null) {
+      return new Outcome.Invalid("");
+    }
+    long lifeMillis = prepare.isOfSeveral() ? lifeMillis(resolved, now) : 0;
+    Request.Prepare kept =
+        new Request.Prepare(prepare.id(), resolved, prepare.lockMillis(), prepare.partners());
+    prepared.put(prepare.id(), new Pending(now, expireAt, lifeMillis, kept));
     last = now;
     return new Outcome.Prepared(now, lifeMillis);
   }

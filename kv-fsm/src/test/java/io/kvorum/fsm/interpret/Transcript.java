@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RaftBatch;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.Outcome;
@@ -120,7 +122,7 @@ final class Transcript {
           + (acknowledged == 0 ? " " : " acknowledged below " + acknowledged + " ")
           + text(once.request());
     } else if (request instanceof Request.Write write) {
-      return "write" + text(write.mutations());
+      return "write" + text(write.mutations()) + updates(write.updates());
     } else if (request instanceof Request.DeletePrefix delete) {
       byte @Nullable [] excluded = delete.excludePrefix();
       return "delete prefix "
@@ -158,7 +160,7 @@ final class Transcript {
     for (KeyRange range : transaction.readRanges()) {
       shown.append(" read ").append(shown(range.start())).append("..").append(shown(range.end()));
     }
-    shown.append(text(transaction.mutations()));
+    shown.append(text(transaction.mutations())).append(updates(transaction.updates()));
     for (LargeCopy copy : transaction.copies()) {
       shown.append(' ').append(shown(copy.key())).append(" copies ").append(copy.value());
     }
@@ -175,6 +177,24 @@ final class Transcript {
         shown.append(put.timeToLiveMillis() == 0 ? "" : " for " + put.timeToLiveMillis() + " ms");
       } else {
         shown.append(" deleted");
+      }
+    }
+    return shown.toString();
+  }
+
+  private static String updates(List<Update> updates) {
+    StringBuilder shown = new StringBuilder();
+    for (Update update : updates) {
+      shown.append(' ').append(update.kind()).append(' ').append(shown(update.key()));
+      if (update.kind().isNumeric()) {
+        shown.append(' ').append(Codec.int64().decode(update.value()));
+      } else {
+        shown.append(update.expected().length == 0 ? "" : " from " + shown(update.expected()));
+        shown.append(update.value().length == 0 ? "" : " to " + shown(update.value()));
+      }
+      if (update.timeToLiveMillis() != 0) {
+        shown.append(" for ").append(update.timeToLiveMillis());
+        shown.append(update.keepsExpiry() ? " ms if absent" : " ms");
       }
     }
     return shown.toString();

@@ -31,6 +31,7 @@ public final class Universe {
   private final Random random;
   private final @Nullable UploadUniverse uploads;
   private final @Nullable HandOverUniverse handOvers;
+  private final @Nullable UpdateUniverse updates;
   private final List<Long> sessions = new ArrayList<>(List.of(-7L));
   private long time = 1L << 40;
   private long sequence = 1;
@@ -38,6 +39,7 @@ public final class Universe {
   private Universe(long seed, boolean withUploads) {
     this.random = new Random(seed);
     this.uploads = withUploads ? new UploadUniverse(seed) : null;
+    this.updates = withUploads ? new UpdateUniverse(seed) : null;
     this.handOvers = withUploads && seed % 3 == 0 ? new HandOverUniverse(seed, ALL) : null;
   }
 
@@ -112,7 +114,7 @@ public final class Universe {
     }
     return uploads != null && uploads.hasTurn()
         ? uploads.request(ALL, time)
-        : request(lastCommitTs);
+        : updates == null ? request(lastCommitTs) : updates.vary(request(lastCommitTs));
   }
 
   private static boolean aboutASession(Request request) {

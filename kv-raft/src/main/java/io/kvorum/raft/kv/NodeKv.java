@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.kv;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
@@ -17,6 +19,8 @@ import io.kvorum.api.ScanPage;
 import io.kvorum.api.ScanToken;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.Update;
+import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.raft.call.CallThreads;
 import io.kvorum.raft.call.Deadline;
@@ -120,6 +124,17 @@ public final class NodeKv implements ReplicatedKv, LeaseLog.Source {
   @Override
   public Commit write(List<Mutation> mutations) {
     return submit("write", Call.WRITE, mutations).await();
+  }
+
+  @Override
+  public UpdateResult write(List<Mutation> mutations, List<Update> updates) {
+    writes.refuseBeside("write");
+    UpdateCall call = new UpdateCall(mutations, updates);
+    if (!call.suits(writes)) {
+      return ReplicatedKv.super.write(mutations, updates);
+    }
+    Submitted submitted = submit(call);
+    return call.result(submitted.await(), () -> until(submitted.deadline()));
   }
 
   @Override
@@ -238,6 +253,32 @@ public final class NodeKv implements ReplicatedKv, LeaseLog.Source {
   @Override
   public CompletableFuture<Commit> writeAsync(List<Mutation> mutations) {
     return handOver(submit("writeAsync", Call.WRITE, mutations));
+  }
+
+  @Override
+  public CompletableFuture<UpdateResult> writeAsync(
+      List<Mutation> mutations, List<Update> updates) {
+    writes.refuseBeside("writeAsync");
+    UpdateCall call = new UpdateCall(mutations, updates);
+    if (!call.suits(writes)) {
+      return ReplicatedKv.super.writeAsync(mutations, updates);
+    }
+    Submitted submitted = submit(call);
+    return threads.handOver(
+        submitted
+            .commit()
+            .thenCompose(decided -> call.resultAsync(decided, () -> until(submitted.deadline()))));
+  }
+
+  private Submitted submit(UpdateCall call) {
+    return times.timeUntil(Call.WRITE, () -> call.submit(writes, deadline()), Submitted::commit);
+  }
+
+  @Override
+  public <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
+    KvMap<K, V> map = ReplicatedKv.super.map(prefix, keys, values);
+    writes.prefixes().add(prefix);
+    return map;
   }
 
   @Override

@@ -4,8 +4,10 @@ package io.kvorum.raft.kv;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseBatch;
 import io.kvorum.api.internal.LeaseReply;
@@ -13,7 +15,6 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Serving;
 import io.kvorum.raft.call.Waiting;
@@ -45,6 +46,7 @@ public final class NodeWrites {
   private final Duration uploadTimeToLive;
   private final Serving serving;
   private final PartSpread parts;
+  private final MapPrefixes prefixes = new MapPrefixes();
 
   /**
    * @param now what a commit's timestamp would be about now
@@ -92,9 +94,23 @@ public final class NodeWrites {
     if (mutations.isEmpty()) {
       throw new InvalidArgumentException("a write needs at least one mutation");
     }
+    check(mutations);
+    return submit(new Request.Write(mutations), deadline);
+  }
+
+  void check(List<Mutation> mutations) {
     checks().apply(mutations, List.of(), 0, 0);
     Expiry.check(mutations, now.getAsLong());
-    return submit(new Request.Write(mutations), deadline);
+  }
+
+  /** Whether all replicas of the group know updates, as far as this node knows. */
+  boolean appliesUpdates() {
+    return level.has(Request.UPDATES_LEVEL);
+  }
+
+  /** Those of the maps that this node has made of the group. */
+  MapPrefixes prefixes() {
+    return prefixes;
   }
 
   public Submitted deletePrefix(byte[] prefix, Deadline deadline) {
@@ -140,27 +156,35 @@ public final class NodeWrites {
 
   /** Submits what a transaction has read and wants to write. */
   public Submitted transaction(OpenTransaction open, Deadline deadline) {
-    TransactionRequest transaction = open.request();
-    Submitted tooOld = checkExpiries(transaction, open.millisOpen(), deadline);
-    return tooOld == null ? submit(new Request.OnePhase(transaction), deadline) : tooOld;
+    Submitted tooOld = makeReady(open, deadline);
+    return tooOld == null ? submit(new Request.OnePhase(open.request()), deadline) : tooOld;
   }
 
   /**
-   * Checks the expiries that a transaction, or its part in this group, is about to write.
+   * Makes a transaction, or its part in this group, ready for the log: applies its updates if the
+   * log cannot, and checks the expiries that it is about to write.
    *
-   * @param millisOpen how long ago it began
    * @return null if it can be written; if not, what it ends with, so that the body runs again
    * @throws InvalidArgumentException if an expiry is over, or no commit timestamp
    */
-  public @Nullable Submitted checkExpiries(
-      TransactionRequest transaction, long millisOpen, Deadline deadline) {
+  public @Nullable Submitted makeReady(OpenTransaction open, Deadline deadline) {
+    if (open.hasUpdates() && !appliesUpdates()) {
+      try {
+        open.resolveUpdates();
+      } catch (ReadTimestampCompactedException e) {
+        throw new StartTooOldException(open.readTimestamp() + 1);
+      } catch (LargeValueException e) {
+        throw new InvalidArgumentException("an update needs a number, but " + e.getMessage());
+      }
+    }
+    List<Mutation> mutations = open.withOwnExpiry();
     long at = now.getAsLong();
-    long begun = LogTime.before(at, millisOpen);
-    if (LogTime.before(begun, OLD_SNAPSHOT_MILLIS) > transaction.startTs()
-        && Expiry.anyEndedSince(transaction.startTs(), transaction.mutations(), at)) {
+    long begun = LogTime.before(at, open.millisOpen());
+    if (LogTime.before(begun, OLD_SNAPSHOT_MILLIS) > open.readTimestamp()
+        && Expiry.anyEndedSince(open.readTimestamp(), mutations, at)) {
       return letTimePass(deadline);
     }
-    Expiry.check(transaction.mutations(), at);
+    Expiry.check(mutations, at);
     return null;
   }
 

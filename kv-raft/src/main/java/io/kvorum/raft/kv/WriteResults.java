@@ -24,6 +24,8 @@ public final class WriteResults {
   public static Commit commit(LogPosition position, Outcome outcome) {
     if (outcome instanceof Outcome.Committed committed) {
       return new Commit(committed.commitTs(), position);
+    } else if (outcome instanceof Outcome.Updated updated) {
+      return new Commit(updated.commitTs(), position);
     } else if (outcome instanceof Outcome.Invalid invalid) {
       throw new InvalidArgumentException(invalid.why());
     } else if (outcome instanceof Outcome.Conflict conflict) {
@@ -72,6 +74,7 @@ public final class WriteResults {
 
   private static RequestOutcome of(LogPosition position, Outcome outcome) {
     if (outcome instanceof Outcome.Fenced
+        || outcome instanceof Outcome.Unmet
         || outcome instanceof Outcome.Aborted
         || outcome instanceof Outcome.AlreadyAborted
         || outcome instanceof Outcome.NotPrepared

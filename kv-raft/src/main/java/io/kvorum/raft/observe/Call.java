@@ -9,7 +9,7 @@ public enum Call {
   DELETE(true),
   /** {@code deletePrefix}. */
   DELETE_PREFIX(true),
-  /** {@code write} of several mutations, or of one with an expiry. */
+  /** {@code write} of several mutations, of one with an expiry, or of updates. */
   WRITE(true),
   /** {@code putStream}, including the time to read the stream. */
   STREAM(true),

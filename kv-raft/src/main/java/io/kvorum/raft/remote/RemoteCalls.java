@@ -134,7 +134,9 @@ public final class RemoteCalls implements AutoCloseable {
 
   private ByteString write(ByteString command) {
     List<Request> requests = Commands.decode(command).requests();
-    if (requests.size() != 1 || !(requests.get(0) instanceof Request.Write write)) {
+    if (requests.size() != 1
+        || !(requests.get(0) instanceof Request.Write write)
+        || !write.updates().isEmpty()) {
       throw new InvalidArgumentException("the command is not one write");
     }
     Commit commit = kv.write(write.mutations());

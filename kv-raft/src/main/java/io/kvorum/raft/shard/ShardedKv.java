@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.shard;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
@@ -18,6 +20,8 @@ import io.kvorum.api.ScanPage;
 import io.kvorum.api.ScanToken;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.Update;
+import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.raft.call.CallThreads;
 import io.kvorum.raft.call.Deadline;
@@ -27,6 +31,7 @@ import io.kvorum.raft.kv.NodeReads;
 import io.kvorum.raft.kv.NodeTransactions;
 import io.kvorum.raft.kv.NodeWrites.Submitted;
 import io.kvorum.raft.kv.NotHeldException;
+import io.kvorum.raft.kv.UpdateCall;
 import io.kvorum.raft.txn.RunningBody;
 import io.kvorum.raft.watch.Watches;
 import io.kvorum.store.ArgumentChecks;
@@ -175,6 +180,73 @@ public final class ShardedKv implements ReplicatedKv, LeaseLog.Source {
                   .transactAsync(writing(mutations, committed::complete), deadline)
                   .thenCompose(size -> committed);
             }));
+  }
+
+  @Override
+  public UpdateResult write(List<Mutation> mutations, List<Update> updates) {
+    RunningBody.refuseWrite(shards, "write");
+    UpdateCall call = new UpdateCall(mutations, updates);
+    Deadline deadline = deadline();
+    return rerouting.call(
+        deadline,
+        table -> {
+          Shard shard = applying(table, mutations, call);
+          return shard == null
+              ? until(deadline).inTransaction(mutations, call.updates())
+              : call.result(
+                  submit(shard, call, deadline).await(), () -> shard.kv().until(deadline));
+        });
+  }
+
+  @Override
+  public CompletableFuture<UpdateResult> writeAsync(List<Mutation> given, List<Update> updates) {
+    RunningBody.refuseWrite(shards, "writeAsync");
+    List<Mutation> mutations = copies(given);
+    UpdateCall call = new UpdateCall(mutations, updates);
+    Deadline deadline = deadline();
+    return threads.handOver(
+        rerouting.callAsync(
+            deadline,
+            table -> {
+              Shard shard = applying(table, mutations, call);
+              return shard == null
+                  ? until(deadline).inTransactionAsync(mutations, call.updates())
+                  : submit(shard, call, deadline)
+                      .commit()
+                      .thenCompose(
+                          decided -> call.resultAsync(decided, () -> shard.kv().until(deadline)));
+            }));
+  }
+
+  /* The one group whose log can apply the whole write; null if it must be a transaction. */
+  private @Nullable Shard applying(RouteTable table, List<Mutation> mutations, UpdateCall call) {
+    List<Mutation> keys = new ArrayList<>(mutations);
+    call.updates().forEach(update -> keys.add(new Mutation.Delete(update.key())));
+    if (keys.isEmpty() || !isOfOneGroup(table, keys)) {
+      return null;
+    }
+    Shard shard = shards.get(table.routes().groupOf(keys.get(0).key()));
+    return call.suits(shard.writes()) ? shard : null;
+  }
+
+  private Submitted submit(Shard shard, UpdateCall call, Deadline deadline) {
+    return patiently(shard, until -> call.submit(shard.writes(), until), deadline);
+  }
+
+  private UpdateResult inTransaction(List<Mutation> mutations, List<Update> updates) {
+    return ReplicatedKv.super.write(mutations, updates);
+  }
+
+  private CompletableFuture<UpdateResult> inTransactionAsync(
+      List<Mutation> mutations, List<Update> updates) {
+    return ReplicatedKv.super.writeAsync(mutations, updates);
+  }
+
+  @Override
+  public <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
+    KvMap<K, V> map = ReplicatedKv.super.map(prefix, keys, values);
+    shards.prefixes().add(prefix);
+    return map;
   }
 
   /* The body of a transaction that only writes. */

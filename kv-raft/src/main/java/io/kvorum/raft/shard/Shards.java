@@ -11,6 +11,7 @@ import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Timer;
 import io.kvorum.raft.group.GroupReplica;
 import io.kvorum.raft.health.Counts;
+import io.kvorum.raft.kv.MapPrefixes;
 import io.kvorum.raft.kv.NodeTransactions;
 import io.kvorum.raft.read.ReadPoint;
 import io.kvorum.raft.txn.StoreId;
@@ -28,6 +29,7 @@ import java.util.function.ToLongFunction;
 /** The groups that hold the keys together, as this node reaches them. Thread-safe. */
 final class Shards implements AutoCloseable {
 
+  private final MapPrefixes prefixes = new MapPrefixes();
   private final Catalog catalog;
   private final Function<String, Optional<GroupReplica>> replicas;
   private final BiFunction<String, NodeTransactions, FarGroup> elsewhere;
@@ -218,5 +220,10 @@ final class Shards implements AutoCloseable {
   @Override
   public void close() {
     far.values().forEach(FarGroup::close);
+  }
+
+  /** Those of the maps that this node has made of all groups. */
+  MapPrefixes prefixes() {
+    return prefixes;
   }
 }

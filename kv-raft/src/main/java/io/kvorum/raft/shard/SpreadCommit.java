@@ -91,8 +91,7 @@ final class SpreadCommit {
   NodeWrites.Submitted submit() {
     for (Map.Entry<Shard, OpenTransaction> part : parts.entrySet()) {
       OpenTransaction open = part.getValue();
-      NodeWrites.Submitted tooOld =
-          part.getKey().writes().checkExpiries(open.request(), open.millisOpen(), deadline);
+      NodeWrites.Submitted tooOld = part.getKey().writes().makeReady(open, deadline);
       if (tooOld != null) {
         return GroupIds.ofAll(tooOld, part.getKey());
       }

@@ -4,6 +4,7 @@ package io.kvorum.raft.submit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.api.internal.LeaseStep;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
@@ -67,7 +68,8 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
     } else if (request instanceof Request.DeletePrefix delete) {
       return deleted.add(KeyRange.prefix(delete.prefix()));
     } else if (request instanceof Request.Write write) {
-      return areDeletes(write.mutations(), deleted);
+      return areDeletes(write.mutations(), deleted)
+          && areConditionalDeletes(write.updates(), deleted);
     } else if (request instanceof Request.OnePhase one) {
       return onlyDeletes(one.transaction(), deleted);
     } else if (request instanceof Request.Prepare prepare) {
@@ -83,7 +85,9 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
   }
 
   private static boolean onlyDeletes(TransactionRequest transaction, List<KeyRange> deleted) {
-    return transaction.copies().isEmpty() && areDeletes(transaction.mutations(), deleted);
+    return transaction.copies().isEmpty()
+        && transaction.updates().isEmpty()
+        && areDeletes(transaction.mutations(), deleted);
   }
 
   private static boolean areDeletes(List<Mutation> mutations, List<KeyRange> deleted) {
@@ -95,5 +99,10 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
       deleted.add(KeyRange.of(key, Arrays.copyOf(key, key.length + 1)));
     }
     return true;
+  }
+
+  private static boolean areConditionalDeletes(List<Update> updates, List<KeyRange> deleted) {
+    updates.forEach(update -> deleted.add(KeyRange.only(update.key())));
+    return updates.stream().allMatch(update -> update.kind() == Update.Kind.COMPARE_AND_DELETE);
   }
 }

@@ -9,7 +9,9 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.store.ArgumentChecks;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants: (1) whatever the body has learned of a key, its absence included, is covered by
  * {@link #readKeys} or {@link #readRanges}, unless the body wrote it itself; (2) the limits of the
  * state machine hold after every call; (3) a call is carried out, or it throws, and one of another
- * thread while the body runs is told by {@link #checkUnspoilt}, too.
+ * thread while the body runs is told by {@link #checkUnspoilt}, too; (4) no key is in both {@link
+ * #writes} and {@link #deferred}.
  */
 public final class OpenTransaction implements Transaction {
 
@@ -49,6 +53,15 @@ public final class OpenTransaction implements Transaction {
   /** The own writes that are copies of large values. */
   private final NavigableMap<byte[], LargeReference> copies =
       new TreeMap<>(Arrays::compareUnsigned);
+
+  /** Updates of numbers that the log is to apply. The body has not read their results. */
+  private final NavigableMap<byte[], List<Update>> deferred =
+      new TreeMap<>(Arrays::compareUnsigned);
+
+  private int deferredCount;
+
+  /** The own writes whose expiry is that of the stored value, which the body has read. */
+  private final Set<byte[]> keptExpiries = new TreeSet<>(Arrays::compareUnsigned);
 
   private final TreeSet<byte[]> readKeys = new TreeSet<>(Arrays::compareUnsigned);
   private final List<KeyRange> readRanges = new ArrayList<>();
@@ -87,12 +100,12 @@ public final class OpenTransaction implements Transaction {
 
   /** Whether it has neither read nor written anything that others could change. */
   public boolean isEmpty() {
-    return writes.isEmpty() && readKeys.isEmpty() && readRanges.isEmpty();
+    return isReadOnly() && readKeys.isEmpty() && readRanges.isEmpty();
   }
 
   /** Whether it has written nothing. */
   public boolean isReadOnly() {
-    return writes.isEmpty();
+    return writes.isEmpty() && deferred.isEmpty();
   }
 
   /** How long ago it began. */
@@ -109,7 +122,25 @@ public final class OpenTransaction implements Transaction {
         readRanges,
         copies.entrySet().stream()
             .map(copy -> new LargeCopy(copy.getKey(), copy.getValue()))
-            .toList());
+            .toList(),
+        deferred.values().stream().flatMap(List::stream).toList());
+  }
+
+  /**
+   * The writes whose expiry the body has chosen. If a kept one is over, the log finds a conflict.
+   */
+  public List<Mutation> withOwnExpiry() {
+    return writes.values().stream().filter(write -> !keptExpiries.contains(write.key())).toList();
+  }
+
+  /** Whether it leaves updates to the log. */
+  public boolean hasUpdates() {
+    return !deferred.isEmpty();
+  }
+
+  /** Turns all updates into reads and writes, for a log that cannot apply them. */
+  public void resolveUpdates() {
+    List.copyOf(deferred.keySet()).forEach(this::resolve);
   }
 
   @Override
@@ -121,6 +152,7 @@ public final class OpenTransaction implements Transaction {
   public byte @Nullable [] get(byte[] key) {
     thread.check();
     ArgumentChecks.readKey(key);
+    resolve(key);
     Mutation own = writes.get(key);
     LargeReference copy = copies.get(key);
     if (copy != null) {
@@ -130,6 +162,91 @@ public final class OpenTransaction implements Transaction {
     }
     read(key);
     return store.getAt(key, readTs);
+  }
+
+  @Override
+  public long expireAt(byte[] key) {
+    thread.check();
+    ArgumentChecks.readKey(key);
+    resolve(key);
+    Mutation own = writes.get(key);
+    if (own != null) {
+      return MergedScan.visible(own, readTs) == null ? 0 : ((Mutation.Put) own).expireAt(readTs);
+    }
+    read(key);
+    try (MvccCursor cursor = store.openCursor(KeyRange.only(key), readTs, false)) {
+      return cursor.next() ? cursor.expireAt() : 0;
+    }
+  }
+
+  @Override
+  public boolean update(Update update) {
+    thread.check();
+    ArgumentChecks.notNull(update, "update");
+    byte[] key = update.key();
+    checks.value(update.value());
+    if (update.kind().isNumeric() && !writes.containsKey(key) && !readKeys.contains(key)) {
+      checkRoom(1, key.length + Long.BYTES);
+      deferred.computeIfAbsent(key, first -> new ArrayList<>()).add(update);
+      deferredCount++;
+      bytes += key.length + Long.BYTES;
+      return true;
+    }
+    resolve(key);
+    return apply(key, List.of(update));
+  }
+
+  /* The body is about to learn the value of a key, so the log can no longer choose it. */
+  private void resolve(byte[] key) {
+    List<Update> updates = deferred.get(key);
+    if (updates != null) {
+      boolean unused = apply(key, updates);
+      dropUpdates(key);
+    }
+  }
+
+  private boolean apply(byte[] key, List<Update> updates) {
+    boolean isExpiryKept = !writes.containsKey(key) || keptExpiries.contains(key);
+    Mutation before = current(key);
+    Mutation after = before;
+    for (Update update : updates) {
+      after = update.applyTo(after);
+      if (after == null) {
+        return false;
+      }
+    }
+    if (after != before) {
+      write(after, size(after));
+      if (isExpiryKept) {
+        keptExpiries.add(after.key());
+      }
+    }
+    return true;
+  }
+
+  /* For Update.applyTo. An own write keeps its time to live, which begins at the commit. */
+  private Mutation current(byte[] key) {
+    Mutation own = writes.get(key);
+    LargeReference copy = copies.get(key);
+    if (copy != null) {
+      throw new LargeValueException(key, copy.length());
+    } else if (own != null) {
+      return MergedScan.visible(own, readTs) == null ? new Mutation.Delete(key) : own;
+    }
+    read(key);
+    try (MvccCursor cursor = store.openCursor(KeyRange.only(key), readTs, false)) {
+      return cursor.next()
+          ? new Mutation.Put(key, cursor.value(), cursor.expireAt())
+          : new Mutation.Delete(key);
+    }
+  }
+
+  private void dropUpdates(byte[] key) {
+    List<Update> dropped = deferred.remove(key);
+    if (dropped != null) {
+      deferredCount -= dropped.size();
+      bytes -= (long) dropped.size() * (key.length + Long.BYTES);
+    }
   }
 
   private void read(byte[] key) {
@@ -156,6 +273,7 @@ public final class OpenTransaction implements Transaction {
 
   /** What a large value refers to that this transaction sees; null: there is none. */
   private @Nullable LargeReference large(byte[] key) {
+    resolve(key);
     if (writes.containsKey(key)) {
       return copies.get(key);
     }
@@ -170,7 +288,8 @@ public final class OpenTransaction implements Transaction {
     if (limit <= 0 || range.isEmpty()) {
       return List.of();
     }
-    List<KeyValue> found = new MergedScan(store, readTs).scan(range, limit, within(range));
+    List.copyOf(within(deferred, range).keySet()).forEach(this::resolve);
+    List<KeyValue> found = new MergedScan(store, readTs).scan(range, limit, within(writes, range));
     found.replaceAll(
         entry -> {
           LargeReference copy = copies.get(entry.key());
@@ -231,6 +350,8 @@ public final class OpenTransaction implements Transaction {
     checkRoom(earlier == null ? 1 : 0, size - freed);
     Mutation unused = writes.put(mutation.key(), mutation);
     copies.remove(mutation.key());
+    keptExpiries.remove(mutation.key());
+    dropUpdates(mutation.key());
     bytes += size - freed;
   }
 
@@ -239,10 +360,10 @@ public final class OpenTransaction implements Transaction {
         + (mutation instanceof Mutation.Put put ? (long) put.value().length : 0);
   }
 
-  private NavigableMap<byte[], Mutation> within(KeyRange range) {
+  private static <T> NavigableMap<byte[], T> within(NavigableMap<byte[], T> all, KeyRange range) {
     byte[] start = range.start();
     byte[] end = range.end();
-    NavigableMap<byte[], Mutation> tail = start == null ? writes : writes.tailMap(start, true);
+    NavigableMap<byte[], T> tail = start == null ? all : all.tailMap(start, true);
     return end == null ? tail : tail.headMap(end, false);
   }
 
@@ -263,7 +384,7 @@ public final class OpenTransaction implements Transaction {
   }
 
   private void checkRoom(int moreKeys, long moreBytes) {
-    long keys = (long) writes.size() + readKeys.size() + moreKeys;
+    long keys = (long) writes.size() + readKeys.size() + deferredCount + moreKeys;
     if (keys > InterpreterLimits.TRANSACTION_KEYS) {
       throw new InvalidArgumentException(
           "a transaction can read and write at most "

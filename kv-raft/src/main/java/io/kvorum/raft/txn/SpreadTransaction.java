@@ -9,6 +9,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Routes;
 import io.kvorum.api.Transaction;
+import io.kvorum.api.Update;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,6 +144,18 @@ public final class SpreadTransaction implements Transaction, TransactionView {
               + " and "
               + routes.groupOf(to));
     }
+  }
+
+  @Override
+  public long expireAt(byte[] key) {
+    ArgumentChecks.readKey(key);
+    return partOf(key).expireAt(key);
+  }
+
+  @Override
+  public boolean update(Update update) {
+    ArgumentChecks.notNull(update, "update");
+    return partOf(update.key()).update(update);
   }
 
   @Override

@@ -10,6 +10,9 @@
  * timestamp, so it is as if it had run there, all at once, and that was between its begin and its
  * end: it is strict as well, however old the snapshot was.
  *
+ * <p>An add, min or max of a key that the body has not read is no read. The log applies it to the
+ * value at the commit, which is where the transaction counts as having run.
+ *
  * <p>So the snapshot need not be confirmed by other replicas, nor wait for what is committed and
  * not applied yet: one that is not the newest only makes a conflict likely. A leader begins at what
  * it has applied. Any other replica lags behind, and asks for a linearizable read timestamp. Where

@@ -5,13 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -133,6 +137,34 @@ class OpenTransactionTest {
     large.delete(bytes("k"));
     large.put(bytes("l"), new byte[20 << 20]);
     InterpreterLimits.check(large.request());
+  }
+
+  @Test
+  void anAddIsNoReadUntilItsResultIsNeeded() {
+    store.putAt(bytes("n"), Codec.int64().encode(4L), 5, 99);
+    assertThat(transaction.update(Update.add(bytes("n"), 1))).isTrue();
+
+    assertThat(transaction.isReadOnly()).isFalse();
+    assertThat(transaction.request().readKeys()).isEmpty();
+    assertThat(transaction.request().updates()).containsExactly(Update.add(bytes("n"), 1));
+
+    transaction.resolveUpdates();
+
+    assertThat(transaction.request().readKeys()).containsExactly(bytes("n"));
+    assertThat(transaction.request().updates()).isEmpty();
+    assertThat(transaction.request().mutations())
+        .containsExactly(Mutation.put(bytes("n"), Codec.int64().encode(5L), 99));
+    assertThat(transaction.withOwnExpiry()).isEmpty();
+  }
+
+  @Test
+  void anUpdateOfAnOwnWriteKeepsItsTimeToLive() {
+    transaction.put(bytes("k"), bytes("1"), Duration.ofSeconds(1));
+
+    assertThat(transaction.update(Update.compareAndSet(bytes("k"), bytes("1"), bytes("2"))))
+        .isTrue();
+    assertThat(transaction.withOwnExpiry())
+        .containsExactly(Mutation.put(bytes("k"), bytes("2"), Duration.ofSeconds(1)));
   }
 
   @Test

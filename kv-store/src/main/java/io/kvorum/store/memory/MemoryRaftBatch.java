@@ -62,6 +62,15 @@ final class MemoryRaftBatch implements RaftBatch, Handles.Handle {
   }
 
   @Override
+  public synchronized long expiryAt(byte[] key, long ts) {
+    checkOpen();
+    ArgumentChecks.readKey(key);
+    ArgumentChecks.timestamp(ts, "ts");
+    Version version = content.visibleAt(key, ts);
+    return version == null ? 0 : version.expireAt();
+  }
+
+  @Override
   public synchronized void putLargeRaft(
       byte[] key, LargeReference large, long commitTs, long expireAt) {
     checkOpen();

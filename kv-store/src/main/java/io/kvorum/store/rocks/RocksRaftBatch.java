@@ -60,6 +60,17 @@ final class RocksRaftBatch implements RaftBatch {
         });
   }
 
+  @Override
+  public long expiryAt(byte[] key, long ts) {
+    ArgumentChecks.readKey(key);
+    ArgumentChecks.timestamp(ts, "ts");
+    return call(
+        () -> {
+          byte[] version = liveAt(key, ts);
+          return version == null ? 0L : VersionBytes.expireAt(version);
+        });
+  }
+
   private byte @Nullable [] liveAt(byte[] key, long ts) {
     checkReadable(ts);
     byte[] version = pending.versionAt(key, ts);

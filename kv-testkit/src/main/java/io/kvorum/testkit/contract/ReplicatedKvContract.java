@@ -25,6 +25,7 @@ public final class ReplicatedKvContract {
     promises.addAll(StatePromises.all());
     promises.addAll(MapPromises.all());
     promises.addAll(ExpiryPromises.all());
+    promises.addAll(UpdatePromises.all());
     promises.addAll(MirrorPromises.all());
     promises.addAll(LockPromises.all());
     promises.addAll(LargePromises.all());

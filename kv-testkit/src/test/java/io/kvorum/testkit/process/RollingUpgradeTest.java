@@ -148,7 +148,9 @@ final class RollingUpgradeTest {
     replica("n1").close();
     start("n1", false);
     lead("n1"); // the new one leads, and its followers are old
+    assertThat(replica("n1").ask("COUNT", PATIENCE)).isEqualTo("true 3");
     lead("n2"); // the other way round
+    assertThat(replica("n1").ask("COUNT", PATIENCE)).isEqualTo("true 6");
     checkAll();
     returnByCheckpoint("n3", true, "n1");
     returnByCheckpoint("n1", false, "n2");
@@ -162,6 +164,7 @@ final class RollingUpgradeTest {
     }
     await().atMost(PATIENCE).until(() -> level("n3") == FeatureLevel.NEWEST);
     lead("n3");
+    assertThat(replica("n3").ask("COUNT", PATIENCE)).isEqualTo("true 9");
     checkAll();
     replica("n3").close();
     assertThatThrownBy(() -> start("n3", true))

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.process;
 
+import io.kvorum.api.Codec;
+import io.kvorum.api.Counter;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +32,25 @@ public final class UpgradedReplica {
             "CHECKPOINT", (node, nothing) -> "" + node.checkpoint(PATIENCE).index(),
             "FIRST-INDEX", (node, nothing) -> "" + node.logBacklog().firstIndex(),
             "LEVEL", (node, nothing) -> "" + node.featureLevel(),
-            "LOCK", (node, call) -> LockCalls.answer(node, call));
+            "LOCK", (node, call) -> LockCalls.answer(node, call),
+            "COUNT", (node, nothing) -> Counting.count(node.kv().withTimeout(PATIENCE)));
     System.exit(ReplicaConversation.run(builder::start, more));
+  }
+
+  /** In a class of its own, which the released versions never load. */
+  private static final class Counting {
+    /** Adds 3, with each kind of call that uses an update. */
+    static String count(ReplicatedKv kv) {
+      Counter counter = kv.counter("counts/all");
+      kv.transact(
+          tx -> {
+            counter.add(tx, 1);
+            return null;
+          });
+      long now = counter.increment();
+      return kv.map("counts/", Codec.utf8(), Codec.int64()).replace("all", now, now + 1)
+          + " "
+          + counter.get();
+    }
   }
 }

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replicated number that any number of threads and replicas add to without conflicts. It is a
+ * view of one key, so it costs nothing to make. The key holds the bytes of {@link Codec#int64}, and
+ * an absent key counts as 0. Thread-safe.
+ *
+ * <p>Each method is one call of the store, with its deadline and its errors. An add takes effect
+ * exactly once. A sum beyond the range of a long is refused with {@link InvalidArgumentException},
+ * and so is a value that is no number.
+ *
+ * <pre>{@code
+ * Counter sold = kv.counter("sold/tea");
+ * long now = sold.add(3);
+ * }</pre>
+ */
+public final class Counter {
+
+  private final ReplicatedKv kv;
+  private final String name;
+  private final byte[] key;
+  private final @Nullable Duration window;
+
+  Counter(ReplicatedKv kv, String name, @Nullable Duration window) {
+    Given.notNull(name, "name");
+    this.kv = kv;
+    this.name = name;
+    this.key = Codec.utf8().encode(name);
+    this.window = window;
+    Update unused = adding(0); // refuses a bad name or window now
+  }
+
+  /** Adds one; returns the new number. */
+  public long increment() {
+    return add(1);
+  }
+
+  /** Adds a number, which may be negative; returns the new number. */
+  public long add(long delta) {
+    return kv.update(adding(delta)).numbers().get(0);
+  }
+
+  /** See {@link #add(long)}. */
+  public CompletableFuture<Long> addAsync(long delta) {
+    return kv.updateAsync(adding(delta)).thenApply(result -> result.numbers().get(0));
+  }
+
+  /**
+   * Adds when the transaction commits. The transaction does not read the counter, so other adds are
+   * no conflict for it. A guard of the counter's store is checked in that transaction.
+   *
+   * @throws InvalidArgumentException if the transaction is of another store
+   */
+  public void add(Transaction transaction, long delta) {
+    GuardedKv.checkOwns(kv, transaction, () -> name);
+    GuardedKv.checkGuards(kv, transaction);
+    boolean unused = transaction.update(adding(delta));
+  }
+
+  /** The newest number, linearizable. */
+  public long get() {
+    byte[] value = kv.get(key);
+    try {
+      return value == null ? 0 : Codec.int64().decode(value);
+    } catch (InvalidArgumentException e) {
+      throw new CodecException("value", key, e);
+    }
+  }
+
+  /** Deletes the key, so that the counter begins at 0 again. */
+  public Commit reset() {
+    return kv.delete(key);
+  }
+
+  /**
+   * The same counter as a rate limit needs it: the first add opens a window, and the number returns
+   * to 0 when the window ends. A number that exists already keeps its expiry.
+   *
+   * @param window a time to live, as in {@link Mutation#put(byte[], byte[], Duration)}
+   */
+  public Counter withWindow(Duration window) {
+    Given.notNull(window, "window");
+    return new Counter(kv, name, window);
+  }
+
+  private Update adding(long delta) {
+    Update add = Update.add(key, delta);
+    return window == null ? add : add.withTimeToLiveIfAbsent(window);
+  }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a write with updates: all of it was applied, or none. Immutable.
+ *
+ * <p>Example: {@link Update}.
+ */
+public final class UpdateResult {
+
+  private final @Nullable Commit commit;
+  private final List<Long> numbers;
+  private final int unmetIndex;
+  private final byte @Nullable [] found;
+
+  private UpdateResult(
+      @Nullable Commit commit, List<Long> numbers, int unmetIndex, byte @Nullable [] found) {
+    this.commit = commit;
+    this.numbers = numbers;
+    this.unmetIndex = unmetIndex;
+    this.found = found;
+  }
+
+  /** For implementations of the store: all conditions held. */
+  public static UpdateResult applied(@Nullable Commit commit, List<Long> numbers) {
+    Given.notNull(numbers, "numbers");
+    return new UpdateResult(commit, List.copyOf(numbers), -1, null);
+  }
+
+  /** For implementations of the store: the condition of the update at this index did not hold. */
+  public static UpdateResult unmet(int index, byte @Nullable [] found) {
+    if (index < 0) {
+      throw new InvalidArgumentException("index is " + index + ", allowed are 0 and more");
+    }
+    return new UpdateResult(null, List.of(), index, found == null ? null : found.clone());
+  }
+
+  /** Whether all conditions held. If not, nothing was written. */
+  public boolean isApplied() {
+    return unmetIndex < 0;
+  }
+
+  /** Empty if nothing was written: a condition did not hold, or all numbers stayed the same. */
+  public Optional<Commit> commit() {
+    return Optional.ofNullable(commit);
+  }
+
+  /** The number after each add, min and max, in their order. Empty if nothing was applied. */
+  public List<Long> numbers() {
+    return numbers;
+  }
+
+  /** The index of the first update whose condition did not hold; -1 if all were applied. */
+  public int unmetIndex() {
+    return unmetIndex;
+  }
+
+  /** The stored value of that update's key; null if it has none, or all were applied. */
+  public byte @Nullable [] found() {
+    return found == null ? null : found.clone();
+  }
+
+  @Override
+  public String toString() {
+    return isApplied()
+        ? "UpdateResult[commit=" + commit + "]"
+        : "UpdateResult[unmetIndex=" + unmetIndex + "]";
+  }
+}
