@@ -31,8 +31,13 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
   }
 
   @SuppressWarnings("unchecked") // the codec throws the ClassCastException that Map allows
-  private static <T> T given(@Nullable Object keyOrValue) {
-    return (T) Objects.requireNonNull(keyOrValue);
+  private K asKey(Object key) {
+    return (K) Objects.requireNonNull(key);
+  }
+
+  @SuppressWarnings("unchecked") // the same
+  private V asValue(Object value) {
+    return (V) Objects.requireNonNull(value);
   }
 
   @Override
@@ -47,18 +52,18 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   @Override
   public boolean containsKey(Object key) {
-    return map.containsKey(given(key));
+    return map.containsKey(asKey(key));
   }
 
   @Override
   public boolean containsValue(Object value) {
-    V wanted = given(value);
+    V wanted = asValue(value);
     return map.stream().anyMatch(entry -> Objects.deepEquals(wanted, entry.getValue()));
   }
 
   @Override
   public @Nullable V get(Object key) {
-    return map.get(given(key));
+    return map.get(asKey(key));
   }
 
   @Override
@@ -85,7 +90,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   @Override
   public @Nullable V putIfAbsent(K key, V value) {
-    return map.putIfAbsent(given(key), given(value));
+    return map.putIfAbsent(asKey(key), asValue(value));
   }
 
   @Override
@@ -97,12 +102,12 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   @Override
   public boolean replace(K key, V expected, V value) {
-    return map.replace(given(key), given(expected), given(value));
+    return map.replace(asKey(key), asValue(expected), asValue(value));
   }
 
   @Override
   public @Nullable V remove(Object key) {
-    return exchange(given(key), null);
+    return exchange(asKey(key), null);
   }
 
   /* Replaces or removes a present value, and returns it. */
@@ -119,7 +124,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
 
   @Override
   public boolean remove(Object key, Object value) {
-    return map.remove(given(key), given(value));
+    return map.remove(asKey(key), asValue(value));
   }
 
   @Override
@@ -130,7 +135,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
   @Override
   public @Nullable V compute(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
-    return map.compute(given(key), Objects.requireNonNull(function));
+    return map.compute(asKey(key), Objects.requireNonNull(function));
   }
 
   @Override
@@ -143,7 +148,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
   @Override
   public @Nullable V merge(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
-    return map.merge(given(key), given(value), Objects.requireNonNull(function));
+    return map.merge(asKey(key), asValue(value), Objects.requireNonNull(function));
   }
 
   @Override

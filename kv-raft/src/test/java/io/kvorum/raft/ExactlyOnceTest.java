@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.Counter;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
@@ -17,6 +19,8 @@ import io.kvorum.api.Update;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.FaultyRoute.Fault;
 import io.kvorum.rules.ShortTimeout;
 import java.nio.file.Path;
@@ -112,6 +116,24 @@ class ExactlyOnceTest {
 
       assertThat(outcomes.get(0)).isInstanceOf(RequestOutcome.Committed.class);
       assertThat(outcomes.get(1)).isEqualTo(NEVER);
+    }
+  }
+
+  @Test
+  void anUpdateWaitsForAKeyThatAPreparedTransactionLocks() {
+    try (KvNode node = start()) {
+      long now = node.kv().put("other".getBytes(UTF_8), VALUE).timestamp();
+      TransactionId id = new TransactionId(0, 1);
+      List<Mutation> put = List.of(Mutation.put(KEY, Codec.int64().encode(40L)));
+      route.carryOut(
+          new Request.Prepare(id, new TransactionRequest(now, put, List.of(), List.of()), 600_000));
+      Counter counter = node.kv().withTimeout(Duration.ofSeconds(50)).counter("k");
+
+      CompletableFuture<Long> later = counter.addAsync(1);
+      Awaitility.await().until(() -> node.statistics().transactions().conflicts() > 0);
+      route.carryOut(new Request.Commit(id));
+
+      assertThat(later.join()).isEqualTo(41);
     }
   }
 

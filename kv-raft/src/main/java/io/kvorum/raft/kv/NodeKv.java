@@ -5,6 +5,7 @@ import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvMap;
@@ -23,6 +24,7 @@ import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.raft.call.CallThreads;
+import io.kvorum.raft.call.CompletionCause;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.kv.NodeWrites.Submitted;
@@ -38,6 +40,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The replicated store as one node offers it, with one timeout. */
@@ -131,10 +134,19 @@ public final class NodeKv implements ReplicatedKv, LeaseLog.Source {
     writes.refuseBeside("write");
     UpdateCall call = new UpdateCall(mutations, updates);
     if (!call.suits(writes)) {
-      return ReplicatedKv.super.write(mutations, updates);
+      return inTransaction(mutations, updates);
     }
     Submitted submitted = submit(call);
-    return call.result(submitted.await(), () -> until(submitted.deadline()));
+    Supplier<NodeKv> rest = () -> until(submitted.deadline());
+    try {
+      return call.result(submitted.await(), rest);
+    } catch (KeyLockedException e) { // a transaction waits until the key is free
+      return rest.get().inTransaction(mutations, updates);
+    }
+  }
+
+  private UpdateResult inTransaction(List<Mutation> mutations, List<Update> updates) {
+    return ReplicatedKv.super.write(mutations, updates);
   }
 
   @Override
@@ -256,18 +268,29 @@ public final class NodeKv implements ReplicatedKv, LeaseLog.Source {
   }
 
   @Override
-  public CompletableFuture<UpdateResult> writeAsync(
-      List<Mutation> mutations, List<Update> updates) {
+  public CompletableFuture<UpdateResult> writeAsync(List<Mutation> given, List<Update> updates) {
     writes.refuseBeside("writeAsync");
+    List<Mutation> mutations = NodeWrites.copies(given);
     UpdateCall call = new UpdateCall(mutations, updates);
     if (!call.suits(writes)) {
-      return ReplicatedKv.super.writeAsync(mutations, updates);
+      return inTransactionAsync(mutations, updates);
     }
     Submitted submitted = submit(call);
+    Supplier<NodeKv> rest = () -> until(submitted.deadline());
     return threads.handOver(
         submitted
             .commit()
-            .thenCompose(decided -> call.resultAsync(decided, () -> until(submitted.deadline()))));
+            .thenCompose(decided -> call.resultAsync(decided, rest))
+            .exceptionallyCompose(
+                error ->
+                    CompletionCause.of(error) instanceof KeyLockedException
+                        ? rest.get().inTransactionAsync(mutations, call.updates())
+                        : CompletableFuture.failedFuture(error)));
+  }
+
+  private CompletableFuture<UpdateResult> inTransactionAsync(
+      List<Mutation> mutations, List<Update> updates) {
+    return ReplicatedKv.super.writeAsync(mutations, updates);
   }
 
   private Submitted submit(UpdateCall call) {

@@ -98,6 +98,24 @@ public final class NodeWrites {
     return submit(new Request.Write(mutations), deadline);
   }
 
+  /** Copies of mutations: the arrays are the caller's again when an asynchronous call returns. */
+  public static List<Mutation> copies(List<Mutation> mutations) {
+    ArgumentChecks.notNull(mutations, "mutations");
+    return mutations.stream().map(NodeWrites::copy).toList();
+  }
+
+  private static Mutation copy(Mutation mutation) {
+    ArgumentChecks.notNull(mutation, "mutation");
+    ArgumentChecks.notNull(mutation.key(), "key");
+    if (mutation instanceof Mutation.Put put) {
+      ArgumentChecks.notNull(put.value(), "value");
+    }
+    byte[] key = mutation.key().clone();
+    return mutation instanceof Mutation.Put put
+        ? new Mutation.Put(key, put.value().clone(), put.expireAt(), put.timeToLiveMillis())
+        : new Mutation.Delete(key);
+  }
+
   void check(List<Mutation> mutations) {
     checks().apply(mutations, List.of(), 0, 0);
     Expiry.check(mutations, now.getAsLong());

@@ -4,7 +4,6 @@ package io.kvorum.raft.kv;
 import io.kvorum.api.Commit;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
 import io.kvorum.fsm.interpret.InterpreterLimits;
@@ -74,10 +73,12 @@ public final class UpdateCall {
   }
 
   /**
+   * The result for the caller.
+   *
    * @param decided what the submitted write has completed with
    * @param group reads a value that is too long for an outcome
    */
-  public UpdateResult result(Commit decided, Supplier<ReplicatedKv> group) {
+  public UpdateResult result(Commit decided, Supplier<NodeKv> group) {
     Outcome.Unmet refusal = unmet;
     if (refusal == null) {
       Outcome.Updated done = Objects.requireNonNull(updated);
@@ -91,7 +92,7 @@ public final class UpdateCall {
   }
 
   /** The same without waiting. */
-  public CompletableFuture<UpdateResult> resultAsync(Commit decided, Supplier<ReplicatedKv> group) {
+  public CompletableFuture<UpdateResult> resultAsync(Commit decided, Supplier<NodeKv> group) {
     Outcome.Unmet refusal = unmet;
     return refusal == null || !refusal.isLeftOut()
         ? CompletableFuture.completedFuture(result(decided, group))

@@ -29,6 +29,7 @@ import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.kv.NodeKv;
 import io.kvorum.raft.kv.NodeReads;
 import io.kvorum.raft.kv.NodeTransactions;
+import io.kvorum.raft.kv.NodeWrites;
 import io.kvorum.raft.kv.NodeWrites.Submitted;
 import io.kvorum.raft.kv.NotHeldException;
 import io.kvorum.raft.kv.UpdateCall;
@@ -166,7 +167,7 @@ public final class ShardedKv implements ReplicatedKv, LeaseLog.Source {
 
   private CompletableFuture<Commit> commitAsync(String call, List<Mutation> given) {
     RunningBody.refuseWrite(shards, call);
-    List<Mutation> mutations = copies(given);
+    List<Mutation> mutations = NodeWrites.copies(given);
     Deadline deadline = deadline();
     return threads.handOver(
         rerouting.callAsync(
@@ -201,7 +202,7 @@ public final class ShardedKv implements ReplicatedKv, LeaseLog.Source {
   @Override
   public CompletableFuture<UpdateResult> writeAsync(List<Mutation> given, List<Update> updates) {
     RunningBody.refuseWrite(shards, "writeAsync");
-    List<Mutation> mutations = copies(given);
+    List<Mutation> mutations = NodeWrites.copies(given);
     UpdateCall call = new UpdateCall(mutations, updates);
     Deadline deadline = deadline();
     return threads.handOver(
@@ -257,24 +258,6 @@ public final class ShardedKv implements ReplicatedKv, LeaseLog.Source {
       tx.onCommit(listener);
       return mutations.size();
     };
-  }
-
-  /* The arrays are the caller's again when an asynchronous call returns. */
-  private static List<Mutation> copies(List<Mutation> mutations) {
-    ArgumentChecks.notNull(mutations, "mutations");
-    return mutations.stream().map(ShardedKv::copy).toList();
-  }
-
-  private static Mutation copy(Mutation mutation) {
-    ArgumentChecks.notNull(mutation, "mutation");
-    ArgumentChecks.notNull(mutation.key(), "key");
-    if (mutation instanceof Mutation.Put put) {
-      ArgumentChecks.notNull(put.value(), "value");
-    }
-    byte[] key = mutation.key().clone();
-    return mutation instanceof Mutation.Put put
-        ? new Mutation.Put(key, put.value().clone(), put.expireAt(), put.timeToLiveMillis())
-        : new Mutation.Delete(key);
   }
 
   private static void write(Transaction tx, Mutation mutation) {

@@ -89,10 +89,12 @@ final class ExpiryPromises {
     check(replicas, prefix + "put", map.put("put", "v", SHORT));
     check(replicas, prefix + "async", map.putAsync("async", "v", SHORT).join());
     equal(null, map.putIfAbsent("k", "v", SHORT), "nothing was there");
-    equal("v", map.putIfAbsent("k", "w", SHORT), "it is still there");
+    equal(null, map.putIfAbsent("longer", "v", LONG), "nothing was there");
+    equal("v", map.putIfAbsent("longer", "w", SHORT), "it is still there");
     long begun = System.nanoTime();
     while (map.putIfAbsent("k", "w", LONG) != null) {
       that(System.nanoTime() - begun < PATIENCE_NANOS, "k does not expire");
+      LockSupport.parkNanos(POLL_NANOS);
     }
     equal("w", map.get("k"), "the next one");
   }

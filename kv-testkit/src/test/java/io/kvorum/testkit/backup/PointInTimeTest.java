@@ -14,6 +14,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.Update;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
@@ -242,6 +243,14 @@ class PointInTimeTest {
           int length = 10 + random.nextInt(100_000);
           commit = kv.putStream(bytes(key), new ByteArrayInputStream(new byte[length]));
           now.put(key, "long " + length);
+        }
+        case 4, 5 -> {
+          String before = now.put("u" + key, value);
+          Update update =
+              before == null
+                  ? Update.putIfAbsent(bytes("u" + key), bytes(value))
+                  : Update.compareAndSet(bytes("u" + key), bytes(before), bytes(value));
+          commit = kv.update(update).commit().orElseThrow();
         }
         default -> {
           commit = kv.put(bytes(key), bytes(value));
