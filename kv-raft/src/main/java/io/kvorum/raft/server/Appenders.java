@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * commit index, they only send with an entry or a heartbeat; so each finds that there is nothing to
  * do, which costs two changes of threads. For an entry in a group of three that is eight times.
  *
+ * <p>They tell a follower of a commit that no entry follows, when {@link CommitNotice} says so.
+ * Watches and waiters there would otherwise hear of it with the next heartbeat.
+ *
  * <p>They repeat a heartbeat that a read waits for. One that passes an unanswered append tells the
  * follower no commit index, and in a quiet group the next one is half an election timeout away.
  *
@@ -109,6 +112,7 @@ public final class Appenders implements RpcType {
     private final CatchUp catchUp;
     private final Followers followers;
     private final AwaitForSignal signal = new KeptSignal(getFollowerId());
+    private final CommitNotice notice = new CommitNotice();
 
     /* Decided once for each pass of the appender's thread, which asks in this order. */
     private boolean entriesWait;
@@ -202,8 +206,8 @@ public final class Appenders implements RpcType {
       super.triggerHeartbeat();
     }
 
-    private boolean canTellWhatIsOwed() {
-      return getFollower().getCommitIndex() < owed.get()
+    private boolean canTell(long commitIndex) {
+      return getFollower().getCommitIndex() < commitIndex
           && !hasAppendEntries() // they would tell it
           && !hasPendingDataRequests()
           && isReached();
@@ -212,10 +216,15 @@ public final class Appenders implements RpcType {
     /* Whoever calls has made its change before, so nothing is missed. Each answer calls it. */
     @Override
     public void notifyLogAppender() {
-      if (canTellWhatIsOwed()) {
+      long committed = getRaftLog().getLastCommittedIndex();
+      CommitNotice.Step step =
+          canTell(committed)
+              ? notice.idle(committed, System.nanoTime())
+              : CommitNotice.Step.NOTHING;
+      if (step == CommitNotice.Step.SEND || canTell(owed.get())) {
         super.triggerHeartbeat();
       }
-      if (shouldSendAppendEntries()) {
+      if (step == CommitNotice.Step.WAKE || shouldSendAppendEntries()) {
         super.notifyLogAppender();
       }
     }
@@ -271,9 +280,15 @@ public final class Appenders implements RpcType {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
         long callId, boolean heartbeat) throws RaftLogIOException {
-      return entriesWait && getHeartbeatWaitTimeMs() > 0
-          ? null
-          : stamped(super.newAppendEntriesRequest(callId, heartbeat || entriesWait));
+      if (entriesWait && getHeartbeatWaitTimeMs() > 0) {
+        return null;
+      }
+      AppendEntriesRequestProto append =
+          super.newAppendEntriesRequest(callId, heartbeat || entriesWait);
+      if (append != null) {
+        notice.sent(append.getLeaderCommit(), append.getEntriesCount() > 0);
+      }
+      return stamped(append);
     }
 
     private @Nullable AppendEntriesRequestProto stamped(
@@ -296,7 +311,15 @@ public final class Appenders implements RpcType {
 
     @Override
     public long getWaitTimeMs() {
-      return entriesWait ? getHeartbeatWaitTimeMs() : super.getWaitTimeMs();
+      long millis = entriesWait ? getHeartbeatWaitTimeMs() : super.getWaitTimeMs();
+      if (millis <= 0) {
+        return millis;
+      }
+      long untilNotice = notice.sleepMillis(System.nanoTime());
+      if (untilNotice == 0) {
+        super.triggerHeartbeat();
+      }
+      return Math.min(millis, untilNotice);
     }
 
     /* Nobody has answered a new leader yet. */
