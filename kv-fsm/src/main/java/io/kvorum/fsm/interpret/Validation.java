@@ -110,7 +110,10 @@ final class Validation {
 
   private @Nullable Outcome conflict(TransactionRequest transaction, long now) {
     long startTs = transaction.startTs();
-    Outcome conflict = conflict(transaction.mutations(), transaction.readKeys(), startTs, now);
+    Outcome conflict =
+        transaction.assumed().isEmpty()
+            ? conflict(transaction.mutations(), transaction.readKeys(), startTs, now)
+            : outcome(AssumedWrites.firstConflict(batch, transaction, now));
     if (conflict != null) {
       return conflict;
     }
@@ -125,7 +128,10 @@ final class Validation {
 
   private @Nullable Outcome conflict(
       List<Mutation> mutations, List<byte[]> readKeys, long startTs, long now) {
-    RaftBatch.Conflict first = batch.firstConflict(mutations, readKeys, startTs, now);
+    return outcome(batch.firstConflict(mutations, readKeys, startTs, now));
+  }
+
+  private static @Nullable Outcome outcome(RaftBatch.@Nullable Conflict first) {
     return first == null ? null : new Outcome.Conflict(first.kind(), first.key());
   }
 

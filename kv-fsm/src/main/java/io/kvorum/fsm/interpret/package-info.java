@@ -27,6 +27,11 @@
  * transaction carries updates of numbers only. {@code Prepare} computes their results, and from
  * then on the transaction counts as having read those keys and written the results.
  *
+ * <p><b>Assumed writes.</b> A transaction may have read some keys as other transactions were about
+ * to leave them. Such a key is a {@code Conflict} unless it has exactly that value and expiry, or
+ * is absent as assumed; its timestamp does not count. See {@link
+ * io.kvorum.fsm.interpret.AssumedWrites}.
+ *
  * <p><b>Locks.</b> A prepared transaction holds a lock on each key it writes, on each key it has
  * read, and on each range it has read. Until it ends, the others are refused with {@code Locked}:
  *

@@ -37,6 +37,9 @@ public sealed interface Request {
   /** From this level on the log applies updates. */
   int UPDATES_LEVEL = 3;
 
+  /** From this level on a transaction may assume the writes of others. */
+  int ASSUMED_LEVEL = 3;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -48,6 +51,9 @@ public sealed interface Request {
   private static int levelOf(TransactionRequest transaction) {
     if (!transaction.updates().isEmpty()) {
       return UPDATES_LEVEL;
+    }
+    if (!transaction.assumed().isEmpty()) {
+      return ASSUMED_LEVEL;
     }
     return transaction.copies().isEmpty() ? levelOf(transaction.mutations()) : PARTS_LEVEL;
   }

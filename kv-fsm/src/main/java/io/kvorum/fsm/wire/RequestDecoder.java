@@ -242,7 +242,8 @@ final class RequestDecoder {
         readKeys,
         toRanges(transaction.getReadRangesList()),
         toCopies(transaction.getCopiesList()),
-        toUpdates(transaction.getUpdatesList()));
+        toUpdates(transaction.getUpdatesList()),
+        toMutations(transaction.getAssumedList()));
   }
 
   private static List<LargeCopy> toCopies(List<LargeCopyProto> protos) {

@@ -212,6 +212,7 @@ final class RequestEncoder {
     for (KeyRange range : transaction.readRanges()) {
       proto.addReadRanges(toProto(range));
     }
+    transaction.assumed().forEach(write -> proto.addAssumed(toProto(write)));
     for (LargeCopy copy : transaction.copies()) {
       proto.addCopies(
           LargeCopyProto.newBuilder()

@@ -19,6 +19,8 @@ import java.util.Objects;
  * @param copies large values that it gives to more keys; each key once
  * @param updates of numbers, which the log applies without a conflict check; none has the key of a
  *     mutation
+ * @param assumed writes of other transactions that it has read instead of its snapshot; their keys
+ *     are among the read keys
  */
 public record TransactionRequest(
     long startTs,
@@ -26,7 +28,8 @@ public record TransactionRequest(
     List<byte[]> readKeys,
     List<KeyRange> readRanges,
     List<LargeCopy> copies,
-    List<Update> updates) {
+    List<Update> updates,
+    List<Mutation> assumed) {
 
   public TransactionRequest {
     mutations = List.copyOf(mutations);
@@ -34,6 +37,18 @@ public record TransactionRequest(
     readRanges = List.copyOf(readRanges);
     copies = List.copyOf(copies);
     updates = List.copyOf(updates);
+    assumed = List.copyOf(assumed);
+  }
+
+  /** One that assumes nothing. */
+  public TransactionRequest(
+      long startTs,
+      List<Mutation> mutations,
+      List<byte[]> readKeys,
+      List<KeyRange> readRanges,
+      List<LargeCopy> copies,
+      List<Update> updates) {
+    this(startTs, mutations, readKeys, readRanges, copies, updates, List.of());
   }
 
   /** One without updates. */
@@ -52,6 +67,11 @@ public record TransactionRequest(
     this(startTs, mutations, readKeys, readRanges, List.of());
   }
 
+  /** The same on top of the writes of others, with these mutations and read keys. */
+  public TransactionRequest assuming(List<Mutation> writes, List<Mutation> own, List<byte[]> read) {
+    return new TransactionRequest(startTs, own, read, readRanges, copies, updates, writes);
+  }
+
   @Override
   public boolean equals(Object o) {
     return o instanceof TransactionRequest other
@@ -60,12 +80,14 @@ public record TransactionRequest(
         && byContent(readKeys).equals(byContent(other.readKeys))
         && readRanges.equals(other.readRanges)
         && copies.equals(other.copies)
-        && updates.equals(other.updates);
+        && updates.equals(other.updates)
+        && assumed.equals(other.assumed);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(startTs, mutations, byContent(readKeys), readRanges, copies, updates);
+    return Objects.hash(
+        startTs, mutations, byContent(readKeys), readRanges, copies, updates, assumed);
   }
 
   private static List<ByteBuffer> byContent(List<byte[]> keys) {

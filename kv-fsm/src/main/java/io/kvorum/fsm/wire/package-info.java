@@ -36,7 +36,8 @@
  *                | Received { move, mutation... }           since version 2
  *   once         = session, sequence, acknowledged_below    0: nothing is said
  *   next         = skipped, acknowledged_more               see below
- *   transaction  = start_ts, mutation..., read_key..., read_range(start?, end?)..., update...
+ *   transaction  = start_ts, mutation..., read_key..., read_range(start?, end?)..., update...,
+ *                  assumed mutation...                      assumed: since version 3
  *   step         = entry, acquire | keep | release | announce | withdraw
  *   part         = sha256(32) length(u32)                   bytes beside the log
  *   id           = high, low                                128 bits, made by who begins it; high

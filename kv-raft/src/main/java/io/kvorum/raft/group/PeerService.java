@@ -126,6 +126,8 @@ final class PeerService {
         answer = membership.changeHere(request).thenApply(nothing -> new PeerAnswer.Done());
       } else if (request instanceof PeerRequest.Pause || request instanceof PeerRequest.Resume) {
         answer = pauses.answer(request);
+      } else if (request instanceof PeerRequest.Turn turn) {
+        answer = submitter.turns().answer(turn);
       } else if (request instanceof PeerRequest.StorePart store) {
         answer = parts.answer(store);
       } else if (request instanceof PeerRequest.FetchPart fetch) {

@@ -4,6 +4,7 @@ package io.kvorum.raft.kv;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Serving;
 import io.kvorum.raft.read.AppliedWaiters;
@@ -12,7 +13,9 @@ import io.kvorum.raft.server.GroupServer;
 import io.kvorum.raft.txn.OpenTransaction;
 import io.kvorum.raft.txn.StoreId;
 import io.kvorum.raft.txn.TransactionView;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Runs transactions in one group: each body reads one snapshot. */
 public final class GroupGround implements TransactionGround<GroupGround.Snapshot, GroupGround.Run> {
@@ -111,8 +114,24 @@ public final class GroupGround implements TransactionGround<GroupGround.Snapshot
   }
 
   @Override
-  public NodeWrites.Submitted commit(Run run, Deadline deadline) {
-    return writes.transaction(run.transaction(), deadline);
+  public NodeWrites.Submitted commit(
+      Run run, Function<OpenTransaction, TransactionRequest> request, Deadline deadline) {
+    return writes.transaction(run.transaction(), request, deadline);
+  }
+
+  @Override
+  public Snapshot at(byte[] key, long readTs) {
+    return new Snapshot(readTs, false);
+  }
+
+  @Override
+  public NodeWrites groupOf(byte[] key) {
+    return writes;
+  }
+
+  @Override
+  public Map<NodeWrites, OpenTransaction> parts(Run run) {
+    return Map.of(writes, run.transaction());
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.Serving;
 import io.kvorum.raft.call.Waiting;
@@ -22,6 +23,7 @@ import io.kvorum.raft.parts.PartSpread;
 import io.kvorum.raft.server.GroupLevel;
 import io.kvorum.raft.submit.PendingWrite;
 import io.kvorum.raft.submit.Submitter;
+import io.kvorum.raft.submit.Turns;
 import io.kvorum.raft.txn.OpenTransaction;
 import io.kvorum.raft.txn.RunningBody;
 import io.kvorum.store.ArgumentChecks;
@@ -29,6 +31,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -172,10 +175,17 @@ public final class NodeWrites {
         : new LargeWrite(this, timeout, put, value).run();
   }
 
-  /** Submits what a transaction has read and wants to write. */
-  public Submitted transaction(OpenTransaction open, Deadline deadline) {
+  /**
+   * Submits what a transaction has read and wants to write.
+   *
+   * @param request makes the request of it, once it is ready for the log
+   */
+  public Submitted transaction(
+      OpenTransaction open,
+      Function<OpenTransaction, TransactionRequest> request,
+      Deadline deadline) {
     Submitted tooOld = makeReady(open, deadline);
-    return tooOld == null ? submit(new Request.OnePhase(open.request()), deadline) : tooOld;
+    return tooOld == null ? submit(new Request.OnePhase(request.apply(open)), deadline) : tooOld;
   }
 
   /**
@@ -272,6 +282,16 @@ public final class NodeWrites {
               }
               throw new KvException("a lease was refused: " + reply.outcomes().get(0));
             });
+  }
+
+  /** The turns of this node's transactions in the group. */
+  Turns turns() {
+    return submitter.turns();
+  }
+
+  /** Whether the group is known to have a feature level. */
+  boolean hasLevel(int wanted) {
+    return level.has(wanted);
   }
 
   /** The checks of what this node may write. */

@@ -2,14 +2,19 @@
 package io.kvorum.raft.kv;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.ConflictException;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.call.Deadline;
 import io.kvorum.raft.call.UserCode;
 import io.kvorum.raft.call.Waiting;
 import io.kvorum.raft.health.Counts;
 import io.kvorum.raft.submit.PendingWrite;
+import io.kvorum.raft.txn.OpenTransaction;
 import io.kvorum.raft.txn.RunningBody;
 import io.kvorum.raft.txn.TransactionView;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +22,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One call of transact: runs the body until it commits, or its deadline passes. */
+/**
+ * One call of transact: runs the body until it commits, or its deadline passes. It waits for a turn
+ * after a conflict, and before it would write a key on which others wait for theirs.
+ */
 final class TransactionCall<S, V extends TransactionView, T extends @Nullable Object> {
 
   private final TransactionGround<S, V> ground;
@@ -25,6 +33,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   private final Deadline deadline;
   private final UserCode place;
   private final ConflictRetries retries;
+  private final CallTurns<S, V> turns;
   private volatile PendingWrite.@Nullable GiveUp commit;
 
   /**
@@ -41,6 +50,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
     this.deadline = deadline;
     this.place = place;
     this.retries = new ConflictRetries(deadline, counts);
+    this.turns = new CallTurns<>(ground, deadline);
   }
 
   /**
@@ -89,6 +99,10 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
 
   /** Completes with the last run of the body. */
   CompletableFuture<Run<S, V, T>> start() {
+    return runAtNewest().whenComplete((last, error) -> turns.leave());
+  }
+
+  private CompletableFuture<Run<S, V, T>> runAtNewest() {
     return ground
         .begin(deadline)
         .exceptionallyCompose(
@@ -99,27 +113,61 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   private CompletableFuture<Run<S, V, T>> runAt(S start) {
     return place.run(
         () -> {
-          Run<S, V, T> run = run(start);
-          return run.writes() && ground.canCommit(run.transaction()) ? commit(run) : confirm(run);
+          try {
+            return after(run(start));
+          } catch (RuntimeException | Error e) {
+            turns.leave(); // a calling thread gets this past the future
+            throw e;
+          }
         },
         deadline);
   }
 
+  private CompletableFuture<Run<S, V, T>> after(Run<S, V, T> run) {
+    V transaction = run.transaction();
+    if (turns.isOnPending()) {
+      TransactionRequest request = run.writes() ? turns.assuming(transaction) : null;
+      if (request != null) {
+        return commit(run, open -> request);
+      }
+      turns.refusePending();
+      return runInTurn(turns.key(), transaction);
+    } else if (!run.writes()) {
+      turns.leave();
+      return confirm(run);
+    } else if (!ground.canCommit(transaction)) {
+      return confirm(run);
+    }
+    byte[] contended = turns.contendedKey(transaction);
+    return contended == null
+        ? commit(run, OpenTransaction::request)
+        : runInTurn(contended, transaction);
+  }
+
+  private CompletableFuture<Run<S, V, T>> runInTurn(byte @Nullable [] key, V last) {
+    return turns
+        .await(key, last)
+        .thenCompose(start -> start == null ? runAtNewest() : runAt(start));
+  }
+
   private Run<S, V, T> run(S start) {
     V transaction = ground.open(start, deadline);
+    long begun = System.nanoTime();
     try {
       T result;
       try {
+        turns.prepare(transaction);
         result = RunningBody.run(ground.store(), ground.storeId(), transaction.transaction(), body);
       } finally {
         transaction.end();
+        turns.bodyTook(System.nanoTime() - begun);
       }
       transaction.checkUnspoilt();
       return new Run<>(start, transaction, () -> result, null);
     } catch (RuntimeException e) {
       return new Run<>(start, transaction, Run.thrower(e), e);
     } catch (Error e) {
-      if (!ground.isTorn(transaction)) {
+      if (!ground.isTorn(transaction) && !turns.isOnPending()) {
         throw e;
       }
       Supplier<T> end =
@@ -147,28 +195,43 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
         .thenCompose(Supplier::get);
   }
 
-  private CompletableFuture<Run<S, V, T>> commit(Run<S, V, T> run) {
+  private CompletableFuture<Run<S, V, T>> commit(
+      Run<S, V, T> run, Function<OpenTransaction, TransactionRequest> request) {
     NodeWrites.Submitted submitted;
     try {
-      submitted = ground.commit(run.transaction(), deadline);
+      submitted = ground.commit(run.transaction(), request, deadline);
     } catch (RuntimeException e) {
-      return again(e);
+      turns.leave();
+      return again(run, e);
     }
     commit = submitted.giveUp();
+    turns.submitted(run.transaction(), submitted.commit());
     return submitted
         .commit()
         .<Supplier<CompletableFuture<Run<S, V, T>>>>handle(
             (done, error) ->
                 error == null
                     ? () -> CompletableFuture.completedFuture(run.committed(done))
-                    : () -> again(Waiting.forCaller(error)))
+                    : () -> again(run, Waiting.forCaller(error)))
         .thenCompose(Supplier::get);
   }
 
-  private CompletableFuture<Run<S, V, T>> again(RuntimeException why) {
+  private CompletableFuture<Run<S, V, T>> again(Run<S, V, T> run, RuntimeException why) {
+    if (turns.isOnPending() && why instanceof InvalidArgumentException) {
+      commit = null;
+      turns.refusePending(); // what was refused may stem from the pending writes
+      return runInTurn(turns.key(), run.transaction());
+    }
     long pause = retries.pauseAfter(why); // throws when this was the last run
     commit = null;
-    return place.pause(pause).thenCompose(ended -> start());
+    byte[] key = why instanceof ConflictException conflict ? conflict.key() : null;
+    if (key != null && why instanceof WriteConflictException) {
+      if (turns.isOnPending()) { // as a rule a caller before it has lost, and has paused
+        return runInTurn(turns.key(), run.transaction());
+      }
+      turns.lost(key);
+    }
+    return place.pause(pause).thenCompose(ended -> runInTurn(key, run.transaction()));
   }
 
   /**
@@ -177,6 +240,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
    * @return what the caller is to be told
    */
   KvException giveUp(String why, @Nullable Throwable cause) {
+    turns.giveUp();
     PendingWrite.GiveUp pending = commit;
     return pending == null ? new UnavailableException(why, cause) : pending.because(why, cause);
   }

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.kv;
 
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.call.Deadline;
+import io.kvorum.raft.txn.OpenTransaction;
 import io.kvorum.raft.txn.StoreId;
 import io.kvorum.raft.txn.TransactionView;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * What transactions run on. Futures complete on threads that must not be held up.
@@ -16,6 +20,15 @@ public interface TransactionGround<S, V extends TransactionView> {
 
   /** Where a run begins, the first one or one after a conflict. */
   CompletableFuture<S> begin(Deadline deadline);
+
+  /** Where a run begins that reads the group of a key at a timestamp that was read here before. */
+  S at(byte[] key, long readTs);
+
+  /** The group that holds a key. */
+  NodeWrites groupOf(byte[] key);
+
+  /** What a run has done in each group. */
+  Map<NodeWrites, OpenTransaction> parts(V run);
 
   /** Opens a transaction in the thread that is going to run its body. */
   V open(S start, Deadline deadline);
@@ -41,8 +54,13 @@ public interface TransactionGround<S, V extends TransactionView> {
     return true;
   }
 
-  /** Submits what a transaction has read and wants to write. */
-  NodeWrites.Submitted commit(V run, Deadline deadline);
+  /**
+   * Submits what a transaction has read and wants to write.
+   *
+   * @param request what to submit for a run that has touched one group only
+   */
+  NodeWrites.Submitted commit(
+      V run, Function<OpenTransaction, TransactionRequest> request, Deadline deadline);
 
   /** Whose writes are refused beside the body, see {@link io.kvorum.raft.txn.RunningBody}. */
   Object store();

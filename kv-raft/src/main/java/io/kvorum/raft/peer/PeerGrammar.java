@@ -44,6 +44,7 @@ public final class PeerGrammar {
   private static final byte FETCH_PART = 21;
   private static final byte HOLDS_PARTS = 22;
   private static final byte ASK_CONDITION = 24;
+  private static final byte TURN = 28;
   private static final byte CALL = 32;
   private static final byte APPLIED = 64;
   private static final byte TERM = 65;
@@ -117,6 +118,9 @@ public final class PeerGrammar {
     } else if (request instanceof PeerRequest.Resume resume) {
       ByteBuffer body = head(RESUME, 2 * Long.BYTES);
       return wrap(body.putLong(resume.number()).putLong(resume.after()).rewind());
+    } else if (request instanceof PeerRequest.Turn turn) {
+      ByteBuffer body = head(TURN, Long.BYTES + 1).putLong(turn.number()).put(turn.step().code);
+      return wrap(body.rewind()).concat(turn.key());
     } else if (request instanceof PeerRequest.Heartbeats heartbeats) {
       return list(HEARTBEATS, heartbeats.beats());
     }
@@ -288,6 +292,7 @@ public final class PeerGrammar {
         ByteBuffer body = longsOf(bytes, 2);
         yield new PeerRequest.HoldsParts(body.getLong(), body.getLong());
       }
+      case TURN -> turnOf(bytes);
       case CALL -> new PeerRequest.Call(bytes.substring(HEAD_BYTES));
       default -> throw new IOException("a request of the unknown kind " + kind);
     };
@@ -334,6 +339,17 @@ public final class PeerGrammar {
         (bytes.byteAt(HEAD_BYTES) & REMEMBERS) != 0,
         new TreeSet<>(List.of(parts[2].split(",", -1))),
         parts[3]);
+  }
+
+  private static PeerRequest turnOf(ByteString bytes) throws IOException {
+    int stepAt = HEAD_BYTES + Long.BYTES;
+    long number = longOf(bytes, stepAt);
+    for (PeerRequest.Turn.Step step : PeerRequest.Turn.Step.values()) {
+      if (bytes.size() > stepAt && bytes.byteAt(stepAt) == step.code) {
+        return new PeerRequest.Turn(step, number, bytes.substring(stepAt + 1));
+      }
+    }
+    throw new IOException("a request about a turn without a known step");
   }
 
   private static String[] memberOf(String text) throws IOException {

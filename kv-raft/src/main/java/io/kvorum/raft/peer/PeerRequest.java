@@ -123,6 +123,33 @@ public sealed interface PeerRequest {
   record Resume(long number, long after) implements PeerRequest {}
 
   /**
+   * About turns of transactions on a contended key. Answered with {@link PeerAnswer.Done}, by
+   * versions 0.1 and 0.2 with {@link Refusal#INVALID}.
+   *
+   * @param number names the turn; drawn at random by the node that takes it
+   */
+  record Turn(Step step, long number, ByteString key) implements PeerRequest {
+
+    /** What is said. */
+    public enum Step {
+      /** You lead: answer when it is my turn. */
+      TAKE(0),
+      /** My turn has ended, or I wait for it no more. */
+      END(1),
+      /** You lead: I have lost in my turn, so tell the voters that the key is contended. */
+      LOST(2),
+      /** Have your callers take turns on the key for a while. */
+      CONTENDED(3);
+
+      final byte code;
+
+      Step(int code) {
+        this.code = (byte) code;
+      }
+    }
+  }
+
+  /**
    * Store a part of a large value. Answered with {@link PeerAnswer.PartStored} or {@link
    * PeerAnswer.Refused}.
    */

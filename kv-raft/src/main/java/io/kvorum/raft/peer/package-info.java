@@ -48,6 +48,7 @@
  *   kind 21  part?       SHA-256(32) length(4)
  *   kind 22  all parts?  index(8) of the log entry that was applied, upload(8) or 0 for all
  *   kind 24  condition?  (empty)
+ *   kind 28  turn        number(8) step(1) key; step 0: take, 1: end, 2: lost, 3: contended
  *   kind 32  call        of a program that is no replica, see io.kvorum.raft.remote
  * answer     = version(1) kind(1) body
  *   kind 64  applied     reply

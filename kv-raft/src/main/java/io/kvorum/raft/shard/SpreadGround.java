@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -196,7 +197,28 @@ final class SpreadGround implements TransactionGround<SpreadGround.Start, Spread
   }
 
   @Override
-  public NodeWrites.Submitted commit(SpreadTransaction run, Deadline deadline) {
+  public Start at(byte[] key, long readTs) {
+    RouteTable table = shards.table();
+    return new Start(table, 0, table.routes().groupOf(key), readTs);
+  }
+
+  @Override
+  public NodeWrites groupOf(byte[] key) {
+    return shards.get(shards.table().routes().groupOf(key)).writes();
+  }
+
+  @Override
+  public Map<NodeWrites, OpenTransaction> parts(SpreadTransaction run) {
+    Map<NodeWrites, OpenTransaction> parts = new LinkedHashMap<>();
+    run.parts().forEach((group, part) -> parts.put(shards.get(group).writes(), part));
+    return parts;
+  }
+
+  @Override
+  public NodeWrites.Submitted commit(
+      SpreadTransaction run,
+      Function<OpenTransaction, TransactionRequest> request,
+      Deadline deadline) {
     Map<Shard, OpenTransaction> parts = new LinkedHashMap<>();
     run.parts()
         .forEach(
@@ -210,7 +232,8 @@ final class SpreadGround implements TransactionGround<SpreadGround.Start, Spread
     }
     Map.Entry<Shard, OpenTransaction> part = parts.entrySet().iterator().next();
     Shard shard = part.getKey();
-    return orMoved(GroupIds.ofAll(shard.writes().transaction(part.getValue(), deadline), shard));
+    return orMoved(
+        GroupIds.ofAll(shard.writes().transaction(part.getValue(), request, deadline), shard));
   }
 
   /* What a group does not hold any more is a conflict: the body runs again where the keys are. */

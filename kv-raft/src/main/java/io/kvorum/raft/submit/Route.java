@@ -8,6 +8,7 @@ import io.kvorum.raft.peer.PeerRequest;
 import io.kvorum.raft.server.Absence;
 import io.kvorum.raft.server.GroupServer;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftClientReply;
 
@@ -31,6 +32,11 @@ public interface Route {
 
   /** The voters that this replica could not reach. */
   Absence absence();
+
+  /** The other voters, if this node has a replica of the group. */
+  default Set<String> others() {
+    return Set.of();
+  }
 
   /** The replica's own Raft server, and its connections to the others. */
   static Route of(GroupServer server, PeerLinks peers) {
@@ -58,6 +64,11 @@ public interface Route {
       @Override
       public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
         return peers.ask(peer, request);
+      }
+
+      @Override
+      public Set<String> others() {
+        return server.others();
       }
 
       @Override

@@ -45,6 +45,7 @@ public final class Submitter {
   private final ReserveGate reserve;
   private final EntryGroups groups;
   private final WriteSessions sessions;
+  private final Turns turns;
   private final int maxCommandBytes;
   private final Set<Submission> open = ConcurrentHashMap.newKeySet();
 
@@ -75,6 +76,7 @@ public final class Submitter {
     this.delayed = new InFlight(maxRequests, maxBytes);
     this.groups = new EntryGroups(route::propose, EntryGroups.GROUP_BYTES, observer);
     this.sessions = new WriteSessions(this::beside, timer, sessionTimeToLive, System::nanoTime);
+    this.turns = new Turns(route, timer);
     this.maxCommandBytes = maxCommandBytes;
   }
 
@@ -228,6 +230,7 @@ public final class Submitter {
   public void stop(Supplier<KvException> reason) {
     stopped = reason;
     open.forEach(submission -> submission.stop(reason.get()));
+    turns.stop();
   }
 
   /** How much is under way, and may be. */
@@ -238,6 +241,11 @@ public final class Submitter {
   /** The sessions of this node. */
   public WriteSessions sessions() {
     return sessions;
+  }
+
+  /** The turns of this node's transactions. */
+  public Turns turns() {
+    return turns;
   }
 
   Route route() {

@@ -66,6 +66,7 @@ public final class OpenTransaction implements Transaction {
   private final TreeSet<byte[]> readKeys = new TreeSet<>(Arrays::compareUnsigned);
   private final List<KeyRange> readRanges = new ArrayList<>();
   private long bytes;
+  private boolean hasToldTimestamp;
   private @Nullable Consumer<Commit> listener;
 
   /**
@@ -143,8 +144,14 @@ public final class OpenTransaction implements Transaction {
     List.copyOf(deferred.keySet()).forEach(this::resolve);
   }
 
+  /** Whether {@link #readTimestamp} was called. */
+  public boolean hasToldTimestamp() {
+    return hasToldTimestamp;
+  }
+
   @Override
   public long readTimestamp() {
+    hasToldTimestamp = true;
     return readTs;
   }
 

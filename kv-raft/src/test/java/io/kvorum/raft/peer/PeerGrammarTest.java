@@ -56,6 +56,9 @@ class PeerGrammarTest {
     answer(
         new PeerAnswer.Condition(Map.of("a", "=", "b", "")),
         "0152" + "00000003613d3d" + "00000002623d");
+    request(
+        new PeerRequest.Turn(PeerRequest.Turn.Step.END, 7, BODY),
+        "011c" + "0000000000000007" + "01" + "626f6479");
     request(new PeerRequest.Pause(), "010d");
     request(new PeerRequest.Resume(7, 258), "010e" + "0000000000000007" + "0000000000000102");
     answer(

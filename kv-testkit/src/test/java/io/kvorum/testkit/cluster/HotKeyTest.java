@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.Commit;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.Transaction;
+import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Transactions of all replicas on one key. Group b has no replica on n3. */
+@Tag("slow")
+@Timeout(300)
+final class HotKeyTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final int CALLERS = 24;
+  private static final int CALLS = 10;
+
+  @TempDir static Path folder;
+  private static LocalCluster cluster;
+  private static ExecutorService threads;
+
+  @BeforeAll
+  static void start() {
+    threads = Executors.newCachedThreadPool();
+    cluster = LocalCluster.start(folder, 3, StableLeader::settings);
+    String two = "n1=" + cluster.address("n1") + ",n2=" + cluster.address("n2");
+    for (KvNode node : cluster.running()) {
+      var unused = node.groups().add("a", cluster.group());
+      if (!node.id().equals("n3")) {
+        unused = node.groups().add("b", two);
+      }
+    }
+    for (KvNode node : cluster.running()) {
+      node.groups().all().values().forEach(group -> group.awaitLeader(PATIENCE));
+    }
+    cluster.node("n1").groups().route(Routes.all("a").from(bytes("b"), "b"));
+    for (ReplicatedKv kv : stores(true)) {
+      await().ignoreExceptions().until(() -> kv.put(bytes("b"), bytes("")) != null);
+    }
+  }
+
+  @AfterAll
+  static void stop() {
+    threads.shutdownNow();
+    cluster.close();
+  }
+
+  private static List<ReplicatedKv> stores(boolean sharded) {
+    return cluster.running().stream()
+        .map(node -> (sharded ? node.groups().sharded() : node.kv()).withTimeout(PATIENCE))
+        .toList();
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+
+  private static long number(Transaction tx, byte[] key) {
+    byte[] value = tx.get(key);
+    return value == null ? 0 : Codec.int64().decode(value);
+  }
+
+  private static long increment(Transaction tx, byte[] key) {
+    long next = number(tx, key) + 1;
+    tx.put(key, Codec.int64().encode(next));
+    return next;
+  }
+
+  /** What all calls of all callers have returned. */
+  private static <T> List<T> race(boolean sharded, boolean async, Function<Transaction, T> body) {
+    List<ReplicatedKv> stores = stores(sharded);
+    List<CompletableFuture<List<T>>> callers = new ArrayList<>();
+    for (int i = 0; i < CALLERS; i++) {
+      ReplicatedKv kv = stores.get(i % stores.size());
+      callers.add(
+          CompletableFuture.supplyAsync(
+              () -> {
+                List<T> results = new ArrayList<>();
+                for (int call = 0; call < CALLS; call++) {
+                  results.add(async ? kv.transactAsync(body).join() : kv.transact(body));
+                }
+                return results;
+              },
+              threads));
+    }
+    return callers.stream().flatMap(caller -> caller.join().stream()).toList();
+  }
+
+  private static List<Long> oneTo(long last) {
+    return LongStream.rangeClosed(1, last).boxed().toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,false,a", "false,true,a", "true,false,a", "true,true,a", "true,false,b"})
+  void everyCallHasACommitOfItsOwnInTheOrderOfItsResult(boolean sharded, boolean async, String in) {
+    byte[] key = bytes(in + "/counter" + async);
+    Map<Long, Commit> commits = new ConcurrentSkipListMap<>();
+    List<Long> results =
+        race(
+            sharded,
+            async,
+            tx -> {
+              long next = increment(tx, key);
+              tx.onCommit(commit -> commits.put(next, commit));
+              return next;
+            });
+    assertThat(results).containsExactlyInAnyOrderElementsOf(oneTo(CALLERS * CALLS));
+    ReplicatedKv kv = stores(sharded).get(0);
+    commits.forEach(
+        (next, commit) ->
+            assertThat(kv.get(key, ReadOptions.at(commit.timestamp())))
+                .isEqualTo(Codec.int64().encode(next)));
+    assertThat(commits.values().stream().map(Commit::position).distinct().count())
+        .as("entries: without assumed writes no two commits can share one")
+        .isLessThan(CALLERS * CALLS);
+  }
+
+  /* Plain puts take the key back, so pending writes often fail to come true. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBodyThatWritesNothingHasSeenCommittedState(boolean sharded) {
+    byte[] key = bytes("a/stock");
+    ReplicatedKv kv = stores(sharded).get(0);
+    AtomicLong runs = new AtomicLong();
+    Map<Long, Boolean> committed = new ConcurrentSkipListMap<>(Map.of(0L, true));
+    AtomicBoolean over = new AtomicBoolean();
+    CompletableFuture<Void> rival =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; i < 100 && !over.get(); i++) {
+                kv.put(key, Codec.int64().encode(0L));
+              }
+            },
+            threads);
+    List<Long> seen =
+        race(
+            sharded,
+            false,
+            tx -> {
+              long run = runs.incrementAndGet();
+              long found = number(tx, key);
+              if (found == 0 || run % 3 != 0) {
+                tx.put(key, Codec.int64().encode(run));
+                tx.onCommit(commit -> committed.put(run, true));
+              }
+              return found;
+            });
+    over.set(true);
+    rival.join();
+    assertThat(committed.keySet()).containsAll(seen);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReadAtTheTimestampOfABodyAgreesWithIt(boolean sharded) {
+    byte[] key = bytes("a/dated");
+    ReplicatedKv kv = stores(sharded).get(0);
+    List<List<Long>> seen =
+        race(sharded, false, tx -> List.of(increment(tx, key) - 1, tx.readTimestamp()));
+    for (List<Long> one : seen) {
+      byte[] then = kv.get(key, ReadOptions.at(one.get(1)));
+      assertThat(then == null ? 0 : Codec.int64().decode(then)).isEqualTo(one.get(0));
+    }
+  }
+
+  @Test
+  void scansAndSeveralGroupsTakeTurnsToo() {
+    byte[] key = bytes("a/both");
+    AtomicInteger runs = new AtomicInteger();
+    List<Long> results =
+        race(
+            true,
+            false,
+            tx -> {
+              switch (runs.incrementAndGet() % 4) {
+                case 0 -> tx.put(bytes("b/both"), bytes(""));
+                case 1 -> tx.scan(KeyRange.prefix(key), 9);
+                default -> {}
+              }
+              return increment(tx, key);
+            });
+    assertThat(results).containsExactlyInAnyOrderElementsOf(oneTo(CALLERS * CALLS));
+  }
+
+  /* Each run lasts until the rival has committed again, unless the rival is made to wait. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void aSlowCallerGetsItsTurnBesideOneThatNeverLoses(int at) {
+    byte[] key = bytes("a/slow" + at);
+    List<ReplicatedKv> stores = stores(false);
+    AtomicLong rivals = new AtomicLong();
+    AtomicBoolean over = new AtomicBoolean();
+    CompletableFuture<Void> rival =
+        CompletableFuture.runAsync(
+            () -> {
+              while (!over.get()) {
+                long unused = stores.get((at + 1) % 3).transact(tx -> increment(tx, key));
+                rivals.incrementAndGet();
+              }
+            },
+            threads);
+    try {
+      await().until(() -> rivals.get() > 0);
+      long unused =
+          stores
+              .get(at)
+              .transact(
+                  tx -> {
+                    long before = rivals.get();
+                    for (int i = 0; i < 200 && rivals.get() < before + 2; i++) {
+                      LockSupport.parkNanos(1_000_000);
+                    }
+                    return increment(tx, key);
+                  });
+    } finally {
+      over.set(true);
+    }
+    rival.join();
+    assertThat(stores.get(0).get(key)).isEqualTo(Codec.int64().encode(rivals.get() + 1));
+  }
+
+  @Test
+  void aBodyThatHangsInItsTurnHoldsUpNobodyForGood() {
+    byte[] key = bytes("a/hanging");
+    List<ReplicatedKv> stores = stores(false);
+    AtomicInteger runs = new AtomicInteger();
+    Semaphore goOn = new Semaphore(0);
+    CompletableFuture<Long> hanging =
+        stores
+            .get(0)
+            .transactAsync(
+                tx -> {
+                  int run = runs.incrementAndGet();
+                  if (run == 1) { // a conflict, so that the second run has a turn
+                    stores.get(1).put(key, Codec.int64().encode(0L));
+                  } else if (run == 2) {
+                    goOn.acquireUninterruptibly();
+                  }
+                  return increment(tx, key);
+                });
+    try {
+      await().until(() -> runs.get() == 2);
+      for (ReplicatedKv kv : stores) {
+        long unused = kv.transact(tx -> increment(tx, key));
+      }
+    } finally {
+      goOn.release();
+    }
+    assertThat(hanging.join()).isEqualTo(4);
+  }
+}
