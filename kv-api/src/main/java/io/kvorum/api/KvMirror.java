@@ -3,11 +3,8 @@ package io.kvorum.api;
 
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +54,6 @@ import org.jspecify.annotations.Nullable;
 public final class KvMirror<K, V> implements AutoCloseable {
 
   private static final Duration PROGRESS = Duration.ofMillis(500);
-  private static final long QUESTION_MILLIS = 1_000;
   private static final long PAUSE_MILLIS = 250;
   private static final long FAILED_PAUSE_MILLIS = 1_000;
   private static final long FULL_PAUSE_MILLIS = 10_000;
@@ -80,7 +76,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
 
   private final MirroredEntries<V> entries;
   private final CopyOnWriteArrayList<Listener<K, V>> listeners = new CopyOnWriteArrayList<>();
-  private final ScheduledThreadPoolExecutor thread;
+
+  /* Held while it loads and begins a watch, before any other lock. */
+  private final Object following = new Object();
 
   private volatile KvMap<K, V> map;
   private volatile long freshNanos;
@@ -97,6 +95,8 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private boolean mustLoad = true;
   private @Nullable Watch watch;
   private @Nullable Question question;
+  private MirrorThreads threads;
+  private boolean isClosed;
 
   /**
    * What was the newest timestamp, and when.
@@ -112,19 +112,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
     this.map = map;
     this.source = map.kv();
     this.entries = new MirroredEntries<>(limit, this::tell);
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread made = new Thread(task, "kvorum-mirror");
-              made.setDaemon(true);
-              return made;
-            },
-            new ThreadPoolExecutor.DiscardPolicy());
-    thread.execute(this::follow);
-    var unused =
-        thread.scheduleWithFixedDelay(
-            this::ask, QUESTION_MILLIS, QUESTION_MILLIS, TimeUnit.MILLISECONDS);
+    synchronized (this) {
+      this.threads = MirrorThreads.join(source, this);
+      threads.after(0, this::follow);
+    }
   }
 
   // ---- reads ---------------------------------------------------------------------------------
@@ -231,28 +222,17 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
   }
 
-  private void ask() {
-    synchronized (this) {
-      if (question != null || timestamp < 0) {
-        return; // the copy has not come as far yet
-      }
+  /**
+   * The store has told its newest timestamp.
+   *
+   * @param askedNanos before it was asked for
+   */
+  synchronized void answered(MirrorThreads asker, long newest, long askedNanos) {
+    // An earlier question stays open until the copy has come that far.
+    if (asker == threads && !isClosed && question == null && timestamp >= 0) {
+      question = new Question(newest, Math.max(askedNanos - freshNanos, 0) + freshNanos);
+      reached(timestamp);
     }
-    long asked = System.nanoTime();
-    CompletableFuture<Void> unused =
-        map.kv()
-            .transactAsync(Transaction::readTimestamp)
-            .handle(
-                (newest, error) -> {
-                  if (error == null) {
-                    answered(new Question(newest, asked));
-                  }
-                  return null;
-                });
-  }
-
-  private synchronized void answered(Question answer) {
-    question = answer;
-    reached(timestamp);
   }
 
   /* Holds the lock. */
@@ -274,17 +254,49 @@ public final class KvMirror<K, V> implements AutoCloseable {
     listeners.add(listener);
   }
 
+  /**
+   * Tells a listener every present entry as a new one, in the calling thread, and then adds it as
+   * {@link #onChange} does. No change is missed or told twice; the mirror stands still meanwhile.
+   * Values that cannot be read are left out. Throws as a read does, and then adds nothing.
+   */
+  public void replayAndListen(Listener<K, V> listener) {
+    Given.notNull(listener, "listener");
+    synchronized (entries) {
+      checkReadable();
+      entries
+          .within(KeyRange.all())
+          .forEach(
+              (key, present) -> {
+                if (present.value() != null) {
+                  tell(listener, key, null, present.value());
+                }
+              });
+      listeners.add(listener);
+    }
+  }
+
+  /**
+   * Removes a listener, once for each time it was added. A change that is being told may still
+   * reach it. Does nothing if it is not there.
+   */
+  public void removeListener(Listener<K, V> listener) {
+    Given.notNull(listener, "listener");
+    listeners.remove(listener);
+  }
+
   private void tell(byte[] key, @Nullable V before, @Nullable V now) {
     if (listeners.isEmpty() || timestamp < 0 || isSame(before, now)) {
       return;
     }
-    for (Listener<K, V> listener : listeners) {
-      try {
-        listener.changed(map.format().toKey(key), before, now);
-      } catch (Throwable e) { // of the listener, or of a key that is none of this map
-        Thread current = Thread.currentThread();
-        current.getUncaughtExceptionHandler().uncaughtException(current, e);
-      }
+    listeners.forEach(listener -> tell(listener, key, before, now));
+  }
+
+  private void tell(Listener<K, V> listener, byte[] key, @Nullable V before, @Nullable V now) {
+    try {
+      listener.changed(map.format().toKey(key), before, now);
+    } catch (Throwable e) { // of the listener, or of a key that is none of this map
+      Thread current = Thread.currentThread();
+      current.getUncaughtExceptionHandler().uncaughtException(current, e);
     }
   }
 
@@ -307,18 +319,24 @@ public final class KvMirror<K, V> implements AutoCloseable {
       throw new InvalidArgumentException("the other map has another prefix");
     }
     synchronized (this) {
+      if (isClosed) {
+        return;
+      }
       map = other;
       question = null;
       cancelWatch();
+      threads.leave(this);
+      threads = MirrorThreads.join(other.kv(), this);
+      threads.after(0, this::follow);
     }
-    thread.execute(this::follow);
   }
 
   /** Ends it. What it shows stays as it is, and its {@link #age} grows. */
   @Override
   public void close() {
-    thread.shutdownNow();
     synchronized (this) {
+      isClosed = true;
+      threads.leave(this);
       cancelWatch();
     }
   }
@@ -330,11 +348,16 @@ public final class KvMirror<K, V> implements AutoCloseable {
     }
   }
 
-  /* In the mirror's thread. */
   private void follow() {
+    synchronized (following) {
+      beginWatch();
+    }
+  }
+
+  private void beginWatch() {
     Watch next = new Watch();
     synchronized (this) {
-      if (watch != null || thread.isShutdown()) {
+      if (watch != null || isClosed) {
         return;
       }
       watch = next;
@@ -507,7 +530,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
             entries.isFull()
                 ? FULL_PAUSE_MILLIS
                 : failure == null ? PAUSE_MILLIS : FAILED_PAUSE_MILLIS;
-        var unused = thread.schedule(KvMirror.this::follow, pause, TimeUnit.MILLISECONDS);
+        threads.after(pause, KvMirror.this::follow);
         KvMirror.this.notifyAll();
       }
     }

@@ -188,6 +188,49 @@ class MapsAndLocksTest {
   }
 
   @Test
+  void manyMirrorsFollowOnAFewThreads() {
+    List<KvMirror<String, String>> mirrors = new ArrayList<>();
+    try {
+      for (int i = 0; i < 1_100; i++) {
+        mirrors.add(map(kv, "tenant" + i + "/").mirror(9, PATIENCE));
+      }
+      transact(
+          kv,
+          tx -> {
+            for (int i = 0; i < mirrors.size(); i++) {
+              map(kv, "tenant" + i + "/").in(tx).put("plan", "of " + i);
+            }
+          });
+      long written = kv.readTimestamp();
+      for (int i = 0; i < mirrors.size(); i++) {
+        mirrors.get(i).await(written, PATIENCE);
+        assertThat(mirrors.get(i).stream()).containsExactly(Map.entry("plan", "of " + i));
+      }
+      assertThat(Thread.getAllStackTraces().keySet())
+          .filteredOn(thread -> thread.getName().startsWith("kvorum-mirror"))
+          .hasSizeLessThan(100);
+    } finally {
+      mirrors.forEach(KvMirror::close);
+    }
+  }
+
+  @Test
+  void aListenerHearsPresentEntriesThenChangesUntilItIsRemoved() {
+    KvMap<String, String> config = map(kv, "replayed/");
+    config.putAll(Map.of("a", "1", "b", "2"));
+    try (KvMirror<String, String> mirror = config.mirror(9, PATIENCE)) {
+      List<String> heard = new CopyOnWriteArrayList<>();
+      KvMirror.Listener<String, String> listener =
+          (key, before, now) -> heard.add(key + " " + before + " " + now);
+      mirror.replayAndListen(listener);
+      mirror.await(config.put("a", "3").timestamp(), PATIENCE);
+      mirror.removeListener(listener);
+      mirror.await(config.put("a", "4").timestamp(), PATIENCE);
+      assertThat(heard).containsExactly("a null 1", "b null 2", "a 1 3");
+    }
+  }
+
+  @Test
   void aMirrorOutlivesAnErrorOfAListener() {
     KvMap<String, String> config = map(kv, "config/");
     try (KvMirror<String, String> mirror = config.mirror(9, PATIENCE)) {

@@ -85,6 +85,14 @@ public final class EventReader implements CommitReader {
     return position;
   }
 
+  /** No commit up to this timestamp that was not handed out is of the range. */
+  void skipTo(long ts) {
+    if (ts > position) {
+      release();
+      position = ts;
+    }
+  }
+
   /** Commits that were read and not handed out. */
   int buffered() {
     return page.size();

@@ -51,11 +51,11 @@ final class Subscription implements Flow.Subscription, Runnable {
 
   // Of the turn.
   private Flow.@Nullable Subscriber<? super CommitEvent> subscriber; // null: it has ended
-  private @Nullable CompletableFuture<Long> waiting;
+  private volatile @Nullable CompletableFuture<Long> waiting; // any thread may look
   private @Nullable CompletableFuture<Void> alarm;
 
   /**
-   * @param whenApplied completes once a commit at or above a timestamp can be read
+   * @param whenApplied completes once there may be something to tell at or above a timestamp
    * @param threads where the subscriber is called
    */
   Subscription(
@@ -125,6 +125,12 @@ final class Subscription implements Flow.Subscription, Runnable {
   /** All commits up to this timestamp were handed out, or are not of its range. Any thread. */
   long position() {
     return position;
+  }
+
+  /** Whether it waits for a commit of its range, so that its position is no lag. Any thread. */
+  boolean isIdle() {
+    CompletableFuture<Long> wait = waiting;
+    return wait != null && !wait.isDone();
   }
 
   private void wake() {

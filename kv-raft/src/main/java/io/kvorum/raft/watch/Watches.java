@@ -29,14 +29,18 @@ import org.jspecify.annotations.Nullable;
 public final class Watches {
 
   /** How many may be open at the same time. */
-  public static final int MOST = 1_024;
+  public static final int MOST = 10_000;
 
   private static final int FEW_THREADS = 2;
+
+  /** How many subscribers can wait or be slow before the others wait for them. */
+  private static final int MOST_HELD_UP = 1_024;
 
   private final CheckpointableStore store;
   private final AppliedWaiters applied;
   private final LongSupplier epochMillis;
   private final UserThreads threads;
+  private final IdleWatches idle;
   private final Set<Subscription> open = ConcurrentHashMap.newKeySet();
   private final AtomicInteger count = new AtomicInteger();
 
@@ -56,7 +60,9 @@ public final class Watches {
     this.store = store;
     this.applied = applied;
     this.epochMillis = epochMillis;
-    this.threads = new UserThreads("kvorum-" + node + "-watch", FEW_THREADS, MOST + 1, timer);
+    this.threads =
+        new UserThreads("kvorum-" + node + "-watch", FEW_THREADS, MOST_HELD_UP + 1, timer);
+    this.idle = new IdleWatches(store, applied, threads);
   }
 
   /**
@@ -66,13 +72,12 @@ public final class Watches {
    */
   public Flow.Publisher<CommitEvent> publisher(
       KeyRange range, long afterTs, @Nullable Duration progressEvery) {
-    return subscriber ->
-        subscribe(
-            Objects.requireNonNull(subscriber, "subscriber"),
-            new EventReader(store, applied::lastCommitTs, new WatchedRange(range), afterTs),
-            applied::awaitTimestamp,
-            afterTs,
-            progressEvery);
+    return subscriber -> {
+      ProgressTimer progress = new ProgressTimer(progressEvery, afterTs, System::nanoTime);
+      IdleWatches.Reader reader = idle.reader(range, afterTs, progress);
+      subscribe(
+          Objects.requireNonNull(subscriber, "subscriber"), reader, reader::whenNeeded, progress);
+    };
   }
 
   /**
@@ -91,8 +96,7 @@ public final class Watches {
           Objects.requireNonNull(subscriber, "subscriber"),
           new MergedReader(watched, new WatchedRange(range), afterTs),
           watched::whenReached,
-          afterTs,
-          progressEvery);
+          new ProgressTimer(progressEvery, afterTs, System::nanoTime));
     };
   }
 
@@ -100,16 +104,9 @@ public final class Watches {
       Flow.Subscriber<? super CommitEvent> subscriber,
       CommitReader reader,
       LongFunction<CompletableFuture<Long>> whenReached,
-      long afterTs,
-      @Nullable Duration progressEvery) {
+      ProgressTimer progress) {
     Subscription subscription =
-        new Subscription(
-            subscriber,
-            reader,
-            new ProgressTimer(progressEvery, afterTs, System::nanoTime),
-            whenReached,
-            threads,
-            this::ended);
+        new Subscription(subscriber, reader, progress, whenReached, threads, this::ended);
     open.add(subscription);
     if (count.incrementAndGet() > MOST) {
       subscription.end(
@@ -145,7 +142,12 @@ public final class Watches {
   /** How many are open, and how far the slowest is behind. */
   public NodeStatistics.Watches now() {
     long newest = applied.lastCommitTs();
-    long slowest = open.stream().mapToLong(Subscription::position).min().orElse(newest);
+    long slowest =
+        open.stream()
+            .filter(one -> !one.isIdle())
+            .mapToLong(Subscription::position)
+            .min()
+            .orElse(newest);
     return new NodeStatistics.Watches(
         count.get(), slowest >= newest ? Duration.ZERO : ageOfNext(slowest));
   }

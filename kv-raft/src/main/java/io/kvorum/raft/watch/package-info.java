@@ -9,6 +9,9 @@
  * leader change, an install of a checkpoint, or a restart of other replicas is nothing special: the
  * store shows whole commits in the order of the log, whichever way it got them.
  *
+ * <p>The watches of one group that are at the end share one walk over the records, {@code
+ * IdleWatches}. So a commit wakes only the watches of its keys.
+ *
  * <p>A watch holds nothing back. The watermark removes commit records when it reaches them, and a
  * subscription whose position it has passed ends with ReadTimestampCompactedException. The
  * watermark is looked at after the records were read, and it only rises, so a page that passes has

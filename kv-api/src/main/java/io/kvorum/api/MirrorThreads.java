@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api;
+
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * What the mirrors of one store share: a few threads that load them, and one question a second for
+ * the newest timestamp. Each store has its own threads, so one that is cut off holds up no other.
+ * Idle threads end. Thread-safe.
+ */
+final class MirrorThreads {
+
+  private static final int LOADERS = 8;
+  private static final long QUESTION_MILLIS = 1_000;
+  private static final long IDLE_MILLIS = 2 * QUESTION_MILLIS;
+
+  /** Of the process. What runs here does not wait. */
+  private static final ScheduledThreadPoolExecutor TIMER = newTimer();
+
+  // guarded by itself
+  private static final IdentityHashMap<ReplicatedKv, MirrorThreads> BY_STORE =
+      new IdentityHashMap<>();
+
+  private final ReplicatedKv kv;
+  private final ThreadPoolExecutor loaders;
+  private final Future<?> questions;
+  private final Set<KvMirror<?, ?>> mirrors = new HashSet<>(); // guarded by BY_STORE
+
+  private MirrorThreads(ReplicatedKv kv) {
+    this.kv = kv;
+    this.loaders =
+        new ThreadPoolExecutor(
+            LOADERS,
+            LOADERS,
+            IDLE_MILLIS,
+            TimeUnit.MILLISECONDS,
+            new LinkedBlockingQueue<>(),
+            task -> daemon(task, "kvorum-mirror"));
+    loaders.allowCoreThreadTimeOut(true);
+    this.questions =
+        TIMER.scheduleWithFixedDelay(
+            this::ask, QUESTION_MILLIS, QUESTION_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** Those of a store, until the mirror {@link #leave leaves}. */
+  static MirrorThreads join(ReplicatedKv store, KvMirror<?, ?> mirror) {
+    synchronized (BY_STORE) {
+      MirrorThreads shared =
+          BY_STORE.computeIfAbsent(GuardedKv.unguarded(store), MirrorThreads::new);
+      shared.mirrors.add(mirror);
+      return shared;
+    }
+  }
+
+  void leave(KvMirror<?, ?> mirror) {
+    synchronized (BY_STORE) {
+      if (mirrors.remove(mirror) && mirrors.isEmpty()) {
+        BY_STORE.remove(kv);
+        questions.cancel(false);
+      }
+    }
+  }
+
+  /** Runs a task that may wait, after a pause. */
+  void after(long millis, Runnable task) {
+    if (millis == 0) {
+      loaders.execute(task);
+    } else {
+      Future<?> unused = TIMER.schedule(() -> loaders.execute(task), millis, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /* Without an answer, whatever the reason, the mirrors grow older: that is how they tell. */
+  private void ask() {
+    long asked = System.nanoTime();
+    CompletableFuture<Void> unused =
+        CompletableFuture.completedFuture(kv)
+            .thenCompose(store -> store.transactAsync(Transaction::readTimestamp))
+            .thenAccept(newest -> members().forEach(one -> one.answered(this, newest, asked)));
+  }
+
+  private List<KvMirror<?, ?>> members() {
+    synchronized (BY_STORE) {
+      return List.copyOf(mirrors);
+    }
+  }
+
+  private static ScheduledThreadPoolExecutor newTimer() {
+    ScheduledThreadPoolExecutor timer =
+        new ScheduledThreadPoolExecutor(1, task -> daemon(task, "kvorum-mirror-timer"));
+    timer.setKeepAliveTime(IDLE_MILLIS, TimeUnit.MILLISECONDS);
+    timer.allowCoreThreadTimeOut(true);
+    timer.setRemoveOnCancelPolicy(true);
+    return timer;
+  }
+
+  private static Thread daemon(Runnable task, String name) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    return thread;
+  }
+}
