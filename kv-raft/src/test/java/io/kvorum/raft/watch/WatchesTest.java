@@ -11,6 +11,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.Timer;
+import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,6 +95,21 @@ final class WatchesTest {
     gone.cancel(); // its alarm holds up neither this nor the close
     await().atMost(30, SECONDS).until(() -> watches.count() == 1);
     assertThat(subscriber.breaches).isEmpty();
+  }
+
+  @Test
+  void aWatchThatNoCommitConcernsIsNotBehind() {
+    store.put("k", "1");
+    TestSubscriber subscriber = new TestSubscriber(one -> one.request(9));
+    watches.publisher(KeyRange.prefix(WatchedStore.bytes("k")), 0, null).subscribe(subscriber);
+    await().atMost(30, SECONDS).until(() -> subscriber.events.size() == 1);
+    for (int i = 0; i < 20; i++) {
+      store.put("a", "1");
+      await()
+          .pollInterval(Duration.ofMillis(2))
+          .atMost(30, SECONDS)
+          .until(() -> watches.now().equals(new NodeStatistics.Watches(1, Duration.ZERO)));
+    }
   }
 
   @Test
