@@ -4,6 +4,7 @@ package io.kvorum.bench;
 import io.kvorum.bench.apply.ApplyCommand;
 import io.kvorum.bench.backup.BackupCommand;
 import io.kvorum.bench.compare.CompareCommand;
+import io.kvorum.bench.contention.ContentionCommand;
 import io.kvorum.bench.failover.FailoverCommand;
 import io.kvorum.bench.fsm.FsmCommand;
 import io.kvorum.bench.fsync.FsyncCommand;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Spec;
       ApplyCommand.class,
       BackupCommand.class,
       CompareCommand.class,
+      ContentionCommand.class,
       FailoverCommand.class,
       FsmCommand.class,
       FsyncCommand.class,

@@ -4,6 +4,7 @@ package io.kvorum.bench.compare;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.driver.SharedRound;
 import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.Usage;
 import java.util.ArrayList;
@@ -62,7 +63,10 @@ final class RunningSystem implements AutoCloseable {
     PeerProcess asked = load.workload().isAtFollower() ? followers.get(0) : leader;
     List<Usage> leaderBefore = usage(List.of(leader));
     List<Usage> followersBefore = usage(followers);
-    RoundResult result = asked.round(load, seconds);
+    RoundResult result =
+        load.workload().isAtAllReplicas()
+            ? atAll(leader, followers, load, seconds)
+            : asked.round(load, seconds);
     List<Usage> leaderAfter = usage(List.of(leader));
     List<Usage> followersAfter = usage(followers);
     Map<Cost, Double> costs = new EnumMap<>(Cost.class);
@@ -76,6 +80,15 @@ final class RunningSystem implements AutoCloseable {
       }
     }
     return new Measured(result, costs);
+  }
+
+  private static RoundResult atAll(
+      PeerProcess leader, List<PeerProcess> followers, LoadCase load, double seconds)
+      throws InterruptedException {
+    List<SharedRound.Replica> all = new ArrayList<>();
+    all.add(leader::round);
+    followers.forEach(follower -> all.add(follower::round));
+    return SharedRound.run(all, load, seconds).sum();
   }
 
   /** What a round gave, and what an operation of it cost. */

@@ -9,6 +9,12 @@ public enum Access {
   BATCH(true),
   /** See {@link Target#compareAndSet}. */
   COMPARE_AND_SET(true),
+  /** See {@link Target#add}. */
+  ADD(true),
+  /** See {@link Target#merge}. */
+  MERGE(true),
+  /** See {@link Target#lockAndRelease}. */
+  LOCK(true),
   /** See {@link Target#get}. */
   GET(false),
   /** See {@link Target#followerGet}. */

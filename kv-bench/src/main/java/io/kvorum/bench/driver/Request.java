@@ -38,6 +38,27 @@ sealed interface Request {
     }
   }
 
+  record Add(String counter) implements Request {
+    @Override
+    public CompletableFuture<?> send(Target target) {
+      return target.add(counter);
+    }
+  }
+
+  record Merge(String key) implements Request {
+    @Override
+    public CompletableFuture<?> send(Target target) {
+      return target.merge(key);
+    }
+  }
+
+  record Lock(String name) implements Request {
+    @Override
+    public CompletableFuture<?> send(Target target) {
+      return target.lockAndRelease(name);
+    }
+  }
+
   record Get(byte[] key) implements Request {
     @Override
     public CompletableFuture<?> send(Target target) {

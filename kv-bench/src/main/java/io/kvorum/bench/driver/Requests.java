@@ -38,6 +38,11 @@ final class Requests {
       case YCSB_C -> new Request.Get(popular());
       case YCSB_E -> isBelow(95) ? shortScan() : new Request.Put(keys.fresh(), value());
       case YCSB_F -> readOr(50, () -> new Request.ReadThenWrite(popular(), value()));
+      case HOT_PUT -> new Request.Put(KeySpace.key(0), value());
+      case COUNTER -> new Request.Add("added");
+      case MERGE -> new Request.Merge("increased");
+      case LOCK -> new Request.Lock("contended");
+      case MANY_LOCKS -> new Request.Lock("any-" + random.nextInt(keys.loaded()));
     };
   }
 

@@ -48,6 +48,21 @@ public interface Target extends AutoCloseable {
     return notOffered(Access.COMPARE_AND_SET);
   }
 
+  /** Adds one to a counter, in the best way that the system has; tries until it did. */
+  default CompletableFuture<?> add(String counter) {
+    return notOffered(Access.ADD);
+  }
+
+  /** Reads a number and writes the next one if it has not changed; tries until it did. */
+  default CompletableFuture<?> merge(String key) {
+    return notOffered(Access.MERGE);
+  }
+
+  /** Waits for a lock and releases it at once. Each call is a holder of its own. */
+  default CompletableFuture<?> lockAndRelease(String name) {
+    return notOffered(Access.LOCK);
+  }
+
   /** The value, linearizable; null when there is none. */
   default CompletableFuture<?> get(byte[] key) {
     return notOffered(Access.GET);

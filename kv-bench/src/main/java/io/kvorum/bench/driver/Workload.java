@@ -34,7 +34,17 @@ public enum Workload {
   /** YCSB E, short ranges: 95 % scans of 1 to 100 entries, 5 % inserts of new keys. */
   YCSB_E("ycsb-e"),
   /** YCSB F: half reads, half reads followed by a write of the same key. */
-  YCSB_F("ycsb-f");
+  YCSB_F("ycsb-f"),
+  /** All callers write one key. */
+  HOT_PUT("hot-put"),
+  /** All callers add to one counter. */
+  COUNTER("counter"),
+  /** All callers read one number and write the next. */
+  MERGE("merge"),
+  /** All callers take and release one lock. */
+  LOCK("lock"),
+  /** A lock with the name of any loaded key is taken and released, so callers rarely meet. */
+  MANY_LOCKS("many-locks");
 
   /** Commits of a {@link #BATCH} write this many entries. */
   public static final int BATCH_ENTRIES = 100;
@@ -63,9 +73,20 @@ public enum Workload {
     return this == FOLLOWER_GET;
   }
 
+  /** Whether it is about coordination, so that its callers belong on all replicas. */
+  public boolean isAtAllReplicas() {
+    return switch (this) {
+      case HOT_PUT, COUNTER, MERGE, LOCK, MANY_LOCKS -> true;
+      default -> false;
+    };
+  }
+
   private Set<Access> needs() {
     return switch (this) {
-      case PUT -> EnumSet.of(Access.PUT);
+      case PUT, HOT_PUT -> EnumSet.of(Access.PUT);
+      case COUNTER -> EnumSet.of(Access.ADD);
+      case MERGE -> EnumSet.of(Access.MERGE);
+      case LOCK, MANY_LOCKS -> EnumSet.of(Access.LOCK);
       case GET, YCSB_C -> EnumSet.of(Access.GET);
       case FOLLOWER_GET -> EnumSet.of(Access.FOLLOWER_GET);
       case LEASE_GET -> EnumSet.of(Access.LEASE_GET);

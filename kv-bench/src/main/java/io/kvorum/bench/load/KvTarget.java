@@ -1,22 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.load;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvMap;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.lock.HeldLock;
+import io.kvorum.api.lock.Lease;
 import io.kvorum.bench.driver.Access;
 import io.kvorum.bench.driver.Entry;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.driver.Versions;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
 
 /** Kvorum, asked through the interface that its users have. */
 public abstract class KvTarget implements Target {
+
+  private static final Duration LEASE = Duration.ofSeconds(10);
+  private static final Duration LOCK_WAIT = Duration.ofMinutes(1);
+
+  /* A release waits for its commit. */
+  private final ExecutorService holders = Executors.newCachedThreadPool();
+  private @Nullable Lease lease; // guarded by this
 
   /** The replica that is asked. */
   protected abstract ReplicatedKv kv();
@@ -61,6 +76,37 @@ public abstract class KvTarget implements Target {
               }
               return value;
             });
+  }
+
+  @Override
+  public CompletableFuture<?> add(String counter) {
+    return kv().counter(counter).addAsync(1);
+  }
+
+  @Override
+  public CompletableFuture<?> merge(String key) {
+    KvMap<String, Long> numbers = kv().map("merged/", Codec.utf8(), Codec.int64());
+    return kv().transactAsync(transaction -> numbers.in(transaction).merge(key, 1L, Long::sum));
+  }
+
+  @Override
+  public CompletableFuture<?> lockAndRelease(String name) {
+    return lease().lockAsync(name, LOCK_WAIT).thenAcceptAsync(HeldLock::close, holders);
+  }
+
+  private synchronized Lease lease() {
+    if (lease == null) {
+      lease = Lease.open(kv(), LEASE);
+    }
+    return lease;
+  }
+
+  /** Call it before the replicas close. */
+  protected final synchronized void closeLease() {
+    if (lease != null) {
+      lease.close();
+    }
+    holders.shutdown();
   }
 
   @Override

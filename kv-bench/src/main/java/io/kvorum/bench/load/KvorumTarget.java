@@ -7,6 +7,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +72,15 @@ public final class KvorumTarget extends KvTarget {
     return cluster.running();
   }
 
+  /** All replicas, the leader first. */
+  public List<KvNode> leaderFirst() {
+    KvNode leader = cluster.awaitLeader();
+    List<KvNode> nodes = new ArrayList<>(cluster.running());
+    nodes.remove(leader);
+    nodes.add(0, leader);
+    return nodes;
+  }
+
   @Override
   public void beforeRound() {
     kv = cluster.awaitLeader().kv();
@@ -89,6 +99,7 @@ public final class KvorumTarget extends KvTarget {
 
   @Override
   public void close() {
+    closeLease();
     cluster.close();
   }
 }

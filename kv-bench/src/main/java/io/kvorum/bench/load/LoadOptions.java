@@ -33,8 +33,10 @@ public final class LoadOptions {
       names = "--workloads",
       split = ",",
       paramLabel = "NAME",
-      description = "What is asked for, of: ${COMPLETION-CANDIDATES}. Default: all of them.")
-  private List<Workload> workloads = List.of(Workload.values());
+      description =
+          "What is asked for, of: ${COMPLETION-CANDIDATES}. Default: those before hot-put.")
+  private List<Workload> workloads =
+      Stream.of(Workload.values()).filter(workload -> !workload.isAtAllReplicas()).toList();
 
   @Option(
       names = "--in-flight",

@@ -71,6 +71,7 @@ class KvorumReplica extends KvTarget {
 
   @Override
   public void close() {
+    closeLease();
     node.close();
   }
 }

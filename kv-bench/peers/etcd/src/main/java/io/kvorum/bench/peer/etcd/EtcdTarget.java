@@ -4,8 +4,10 @@ package io.kvorum.bench.peer.etcd;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
+import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.kv.GetResponse;
 import io.etcd.jetcd.kv.TxnResponse;
+import io.etcd.jetcd.lease.LeaseGrantResponse;
 import io.etcd.jetcd.maintenance.StatusResponse;
 import io.etcd.jetcd.op.Cmp;
 import io.etcd.jetcd.op.CmpTarget;
@@ -16,6 +18,7 @@ import io.kvorum.bench.driver.Access;
 import io.kvorum.bench.driver.Entry;
 import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.Target;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -23,8 +26,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -33,11 +38,15 @@ import java.util.concurrent.TimeoutException;
 final class EtcdTarget implements Target {
 
   private static final long STATUS_SECONDS = 5;
+  private static final long LEASE_SECONDS = TimeUnit.DAYS.toSeconds(1);
 
   private final Process process;
   private final String endpoint;
   private final Client client;
   private final KV kv;
+
+  /* Calls with the same lease would hold a lock together, so each one under way has its own. */
+  private final Queue<Long> freeLeases = new ConcurrentLinkedQueue<>();
 
   EtcdTarget(Process process, String endpoint) {
     this.process = process;
@@ -59,6 +68,8 @@ final class EtcdTarget implements Target {
     settings.put("durability", "Raft log fsynced; the store committed every 100 ms, its default");
     settings.put("other settings", "defaults, quota 8 GiB");
     settings.put("transaction", "reads in one Txn, then a Txn that compares their revisions");
+    settings.put("counter", "a get, then a Txn that compares the revision or else reads again");
+    settings.put("lock", "its lock service, with a lease for each caller that is used again");
     return settings;
   }
 
@@ -137,6 +148,55 @@ final class EtcdTarget implements Target {
       puts.add(Op.put(key, ByteSequence.from(value), PutOption.DEFAULT));
     }
     return kv.txn().If(unchanged.toArray(Cmp[]::new)).Then(puts.toArray(Op[]::new)).commit();
+  }
+
+  @Override
+  public CompletableFuture<?> add(String counter) {
+    ByteSequence key = text(counter);
+    return kv.get(key).thenCompose(found -> increase(key, found.getKvs()));
+  }
+
+  @Override
+  public CompletableFuture<?> merge(String key) {
+    return add(key);
+  }
+
+  private CompletableFuture<TxnResponse> increase(ByteSequence key, List<KeyValue> found) {
+    long revision = found.isEmpty() ? 0 : found.get(0).getModRevision();
+    long number =
+        found.isEmpty()
+            ? 0
+            : Long.parseLong(found.get(0).getValue().toString(StandardCharsets.UTF_8));
+    return kv.txn()
+        .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(revision)))
+        .Then(Op.put(key, text(Long.toString(number + 1)), PutOption.DEFAULT))
+        .Else(Op.get(key, GetOption.DEFAULT))
+        .commit()
+        .thenCompose(
+            done ->
+                done.isSucceeded()
+                    ? CompletableFuture.completedFuture(done)
+                    : increase(key, done.getGetResponses().get(0).getKvs()));
+  }
+
+  @Override
+  public CompletableFuture<?> lockAndRelease(String name) {
+    Long free = freeLeases.poll();
+    CompletableFuture<Long> lease =
+        free == null
+            ? client.getLeaseClient().grant(LEASE_SECONDS).thenApply(LeaseGrantResponse::getID)
+            : CompletableFuture.completedFuture(free);
+    return lease.thenCompose(
+        id ->
+            client
+                .getLockClient()
+                .lock(text(name), id)
+                .thenCompose(held -> client.getLockClient().unlock(held.getKey()))
+                .thenRun(() -> freeLeases.add(id)));
+  }
+
+  private static ByteSequence text(String text) {
+    return ByteSequence.from(text, StandardCharsets.UTF_8);
   }
 
   @Override

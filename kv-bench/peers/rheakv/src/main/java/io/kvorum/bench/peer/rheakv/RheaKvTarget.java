@@ -29,7 +29,8 @@ final class RheaKvTarget implements Target {
 
   @Override
   public Set<Access> offers() {
-    return EnumSet.complementOf(EnumSet.of(Access.LEASE_GET));
+    return EnumSet.complementOf(
+        EnumSet.of(Access.LEASE_GET, Access.ADD, Access.MERGE, Access.LOCK));
   }
 
   @Override
