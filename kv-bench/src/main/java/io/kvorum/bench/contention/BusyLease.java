@@ -3,6 +3,7 @@ package io.kvorum.bench.contention;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
+import io.kvorum.api.OverloadedException;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.bench.driver.KeySpace;
@@ -108,11 +109,14 @@ record BusyLease(
     private boolean importUntil(long end) throws InterruptedException {
       byte[] value = new byte[KeySpace.VALUE_BYTES];
       for (long i = 0; System.nanoTime() - end < 0; i++) {
-        CompletableFuture<Commit> put = node.kv().putAsync(KeySpace.key(i % IMPORTED_KEYS), value);
-        CompletableFuture<Commit> unused =
-            put.whenComplete(
-                (commit, error) -> (error == null ? imported : importRefused).increment());
-        if (put.isCompletedExceptionally()) {
+        try {
+          CompletableFuture<Commit> unused =
+              node.kv()
+                  .putAsync(KeySpace.key(i % IMPORTED_KEYS), value)
+                  .whenComplete(
+                      (commit, error) -> (error == null ? imported : importRefused).increment());
+        } catch (OverloadedException e) {
+          importRefused.increment();
           TimeUnit.MILLISECONDS.sleep(1);
         }
       }
