@@ -286,7 +286,7 @@ public final class Appenders implements RpcType {
       AppendEntriesRequestProto append =
           super.newAppendEntriesRequest(callId, heartbeat || entriesWait);
       if (append != null) {
-        notice.sent(append.getLeaderCommit(), append.getEntriesCount() > 0);
+        notice.sent(append.getLeaderCommit(), append.getEntriesCount() > 0, System.nanoTime());
       }
       return stamped(append);
     }

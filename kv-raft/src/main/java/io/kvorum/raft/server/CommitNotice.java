@@ -20,8 +20,11 @@ import java.util.concurrent.TimeUnit;
  */
 final class CommitNotice {
 
-  /** How long a notice waits for an entry that would carry it. */
+  /** How long a notice waits for an entry that would carry it, where commits are quick. */
   static final long LINGER_MILLIS = 5;
+
+  /** The same on a slow disk, where the next write of a stream is as slow to come. */
+  static final long LONGEST_LINGER_MILLIS = 50;
 
   /** How many notices in a row go without waiting at most. */
   static final int MOST_AT_ONCE = 64;
@@ -41,6 +44,7 @@ final class CommitNotice {
   private long due = -1;
   private boolean lingers;
   private long lingersUntil;
+  private long entriesSentAt;
   private boolean hasSentEntries;
   private boolean wakesSoon;
   private int misses;
@@ -58,20 +62,27 @@ final class CommitNotice {
       return Step.SEND;
     } else if (!lingers) {
       lingers = true;
-      lingersUntil = now + TimeUnit.MILLISECONDS.toNanos(LINGER_MILLIS);
+      lingersUntil = now + lingerNanos(now - entriesSentAt);
       return wakesSoon ? Step.NOTHING : Step.WAKE;
     }
     return Step.NOTHING;
   }
 
+  private static long lingerNanos(long commitNanos) {
+    return Math.min(
+        TimeUnit.MILLISECONDS.toNanos(LONGEST_LINGER_MILLIS),
+        Math.max(TimeUnit.MILLISECONDS.toNanos(LINGER_MILLIS), 2 * commitNanos));
+  }
+
   /** An append or a heartbeat with this commit index is on its way. */
-  synchronized void sent(long commitIndex, boolean hasEntries) {
+  synchronized void sent(long commitIndex, boolean hasEntries, long now) {
     if (lingers && hasEntries) {
       misses = Math.max(0, misses - 1);
     }
     lingers &= !hasEntries && commitIndex <= told;
     told = Math.max(told, commitIndex);
     hasSentEntries |= hasEntries;
+    entriesSentAt = hasEntries ? now : entriesSentAt;
   }
 
   /** How long the appender may sleep at most; 0: it is to send a heartbeat now. */

@@ -26,7 +26,7 @@ final class CommitNoticeTest {
     heartbeats = 0;
     waitsInVain = 0;
     for (int i = 0; i < entries; i++) {
-      notice.sent(index - 1, true);
+      notice.sent(index - 1, true, now);
       assertThat(notice.sleepMillis(now)).isEqualTo(CommitNotice.LINGER_MILLIS);
       Step step = notice.idle(index, now);
       wakes += step == Step.WAKE ? 1 : 0;
@@ -38,7 +38,7 @@ final class CommitNoticeTest {
       }
       if (step == Step.SEND) {
         heartbeats++;
-        notice.sent(index, false);
+        notice.sent(index, false, now);
         assertThat(notice.idle(index, now)).isEqualTo(Step.NOTHING);
         assertThat(notice.sleepMillis(now)).isEqualTo(Long.MAX_VALUE);
       }
@@ -75,15 +75,15 @@ final class CommitNoticeTest {
 
   @Test
   void aSlowCommitWakesTheAppenderAndIsToldUntilAHeartbeatCarriesIt() {
-    notice.sent(6, true);
+    notice.sent(6, true, now);
     assertThat(notice.sleepMillis(0)).isEqualTo(CommitNotice.LINGER_MILLIS);
     assertThat(notice.sleepMillis(LINGER)).isEqualTo(Long.MAX_VALUE);
     assertThat(notice.idle(7, 2 * LINGER)).isEqualTo(Step.WAKE);
-    assertThat(notice.sleepMillis(2 * LINGER)).isEqualTo(CommitNotice.LINGER_MILLIS);
-    assertThat(notice.sleepMillis(3 * LINGER)).isZero();
-    notice.sent(6, false);
-    assertThat(notice.idle(7, 3 * LINGER)).isEqualTo(Step.SEND);
-    notice.sent(7, false);
-    assertThat(notice.idle(7, 3 * LINGER)).isEqualTo(Step.NOTHING);
+    assertThat(notice.sleepMillis(2 * LINGER)).isEqualTo(4 * CommitNotice.LINGER_MILLIS);
+    assertThat(notice.sleepMillis(6 * LINGER)).isZero();
+    notice.sent(6, false, now);
+    assertThat(notice.idle(7, 6 * LINGER)).isEqualTo(Step.SEND);
+    notice.sent(7, false, now);
+    assertThat(notice.idle(7, 6 * LINGER)).isEqualTo(Step.NOTHING);
   }
 }
