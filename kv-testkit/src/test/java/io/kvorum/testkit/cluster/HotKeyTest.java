@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -121,6 +122,10 @@ final class HotKeyTest {
     return callers.stream().flatMap(caller -> caller.join().stream()).toList();
   }
 
+  private static boolean isAhead(long seen, byte @Nullable [] committed) {
+    return seen > (committed == null ? 0 : Codec.int64().decode(committed));
+  }
+
   private static List<Long> oneTo(long last) {
     return LongStream.rangeClosed(1, last).boxed().toList();
   }
@@ -195,6 +200,33 @@ final class HotKeyTest {
     for (List<Long> one : seen) {
       byte[] then = kv.get(key, ReadOptions.at(one.get(1)));
       assertThat(then == null ? 0 : Codec.int64().decode(then)).isEqualTo(one.get(0));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whatABodyThrowsAboutUncommittedWritesIsDropped(boolean async) {
+    byte[] key = bytes("a/picky" + async);
+    ReplicatedKv kv = stores(false).get(0);
+    AtomicInteger thrown = new AtomicInteger();
+    long calls = 0;
+    while (thrown.get() < 2 && !Thread.currentThread().isInterrupted()) { // by the timeout
+      calls += CALLERS * CALLS;
+      List<Long> results =
+          race(
+              false,
+              async,
+              tx -> {
+                long next = increment(tx, key);
+                if (isAhead(next - 1, kv.get(key))) {
+                  if (thrown.incrementAndGet() % 2 == 0) {
+                    throw new AssertionError("not committed");
+                  }
+                  throw new IllegalStateException("not committed");
+                }
+                return next;
+              });
+      assertThat(results).doesNotHaveDuplicates().contains(calls);
     }
   }
 
