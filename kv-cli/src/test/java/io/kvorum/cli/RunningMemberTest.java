@@ -3,7 +3,9 @@ package io.kvorum.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
@@ -65,8 +67,11 @@ final class RunningMemberTest {
     put(bytes("lasting"), "2");
     try (Lease lease = Lease.open(node.kv(), HOUR);
         HeldLock unused = lease.lock("billing", HOUR)) {
+      await().until(() -> node.featureLevel() >= 3);
+      lease.announce(node.kv().map("services/", Codec.utf8(), Codec.utf8()), "a", "up");
       assertThat(kv("export", file("plain.jsonl")).err())
           .contains("1 entries were left out, because keys below kvorum.lock/ are locks")
+          .contains("1 entries were left out, because they are announced")
           .contains("1 entries expire, but will not", "exported 2 entries");
       for (String name : List.of("all.jsonl", "all.tsv")) {
         assertThat(kv("export", "--with-expiries", file(name)).err()).doesNotContain("expire");

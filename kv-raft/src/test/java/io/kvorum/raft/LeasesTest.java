@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class LeasesTest {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   @TempDir Path folder;
   private KvNode node;
@@ -197,7 +197,7 @@ class LeasesTest {
           .isInstanceOf(LockLostException.class);
       assertThat(next.join().token()).isGreaterThan(lock.token());
       assertThat(told.join()).isTrue();
-      await().atMost(PATIENCE).until(() -> node.lostLeases().get("revoked") == 1);
+      await().atMost(PATIENCE).until(() -> node.lostLeases().getOrDefault("revoked", 0L) == 1);
     }
   }
 
@@ -210,7 +210,7 @@ class LeasesTest {
         log.submit("", new LeaseBatch(id, 1, 0, 1_000, "n9", steps, false), PATIENCE).join();
     assertThat(lease.lock("job", PATIENCE).token())
         .isGreaterThanOrEqualTo(LogTime.after(dead.commitTs(), 1_000));
-    await().atMost(PATIENCE).until(() -> node.lostLeases().get("expired") == 1);
+    await().atMost(PATIENCE).until(() -> node.lostLeases().getOrDefault("expired", 0L) == 1);
   }
 
   @Test

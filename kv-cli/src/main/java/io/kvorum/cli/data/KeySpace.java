@@ -43,7 +43,8 @@ public interface KeySpace extends AutoCloseable {
     /**
      * Takes the next entry.
      *
-     * @param expireAt as a cursor tells it; negative if a member of 0.2.0 does not
+     * @param expireAt as a cursor tells it; -1 if a member of 0.2.0 does not, -2 for a value that
+     *     ends with a lease
      */
     boolean visit(KeyValue entry, long expireAt);
   }

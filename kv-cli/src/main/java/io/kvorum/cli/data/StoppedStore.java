@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
+import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -8,9 +9,9 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.fsm.interpret.AnnouncedKeys;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -28,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class StoppedStore implements KeySpace {
 
   private final @Nullable DirectoryLock replica;
-  private final MvccStore store;
+  private final CheckpointableStore store;
 
-  private StoppedStore(@Nullable DirectoryLock replica, MvccStore store) {
+  private StoppedStore(@Nullable DirectoryLock replica, CheckpointableStore store) {
     this.replica = replica;
     this.store = store;
   }
@@ -92,9 +93,10 @@ final class StoppedStore implements KeySpace {
   @Override
   public void forEach(KeyRange range, boolean reverse, Visitor visitor) {
     try (MvccCursor cursor = store.openCursor(range, store.lastCommitTs(), reverse)) {
+      AnnouncedKeys announced = new AnnouncedKeys(store, range);
       boolean goesOn = true;
       while (goesOn && cursor.next()) {
-        goesOn = visitor.visit(cursor.entry(), cursor.expireAt());
+        goesOn = visitor.visit(cursor.entry(), announced.expireAt(cursor));
       }
     }
   }

@@ -7,6 +7,7 @@ import io.kvorum.api.internal.LockKeys;
 import io.kvorum.cli.data.KeySpace;
 import io.kvorum.cli.text.Progress;
 import io.kvorum.cli.text.Shown;
+import io.kvorum.fsm.interpret.AnnouncedKeys;
 import io.kvorum.fsm.interpret.LogTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,6 +26,7 @@ final class Unloading implements KeySpace.Visitor {
   private long written;
   private long left;
   private long ofLibrary;
+  private long announced;
   private long madeLasting;
   private boolean lacksExpiries;
 
@@ -42,6 +44,8 @@ final class Unloading implements KeySpace.Visitor {
   public boolean visit(KeyValue entry, long expireAt) {
     if (LockKeys.contains(entry.key())) {
       ofLibrary++;
+    } else if (expireAt == AnnouncedKeys.WITH_LEASE) {
+      announced++;
     } else if (entry.isLarge()) {
       leaveOut(entry);
     } else {
@@ -90,6 +94,10 @@ final class Unloading implements KeySpace.Visitor {
     if (ofLibrary > 0) {
       all.add(
           ofLibrary + " entries were left out, because keys below " + LockKeys.NAME + " are locks");
+    }
+    if (announced > 0) {
+      all.add(
+          announced + " entries were left out, because they are announced and end with a lease");
     }
     if (madeLasting > 0) {
       all.add(

@@ -242,6 +242,7 @@ public final class GroupReplica {
     this.remoteCalls =
         new RemoteCalls(
             kv,
+            state.store(),
             backupSource,
             new Relocation(largeReads, writes, host.threads().users()),
             new ReplicaReport(host, state, server, membership, health)::lines,

@@ -14,7 +14,8 @@
  *       it.
  *   <li>{@code Bulk}: parts of large values. The network gives way to the other streams after each
  *       frame, and the answering side takes two parts at a time.
- *   <li>{@code Work}: everything else, on threads that may wait.
+ *   <li>{@code Work}: everything else, on threads that may wait. The batches of leases use a second
+ *       call of it, so that they wait behind no writes.
  * </ul>
  *
  * <pre>

@@ -3,9 +3,11 @@ package io.kvorum.raft.remote;
 
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.fsm.interpret.AnnouncedKeys;
 import java.io.IOException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.jspecify.annotations.Nullable;
 
 /** What a caller reads with one call after the other. One thread at a time. */
 sealed interface Pages extends AutoCloseable {
@@ -18,8 +20,12 @@ sealed interface Pages extends AutoCloseable {
   @Override
   void close();
 
-  /** The entries of a range. */
-  record OfEntries(MvccCursor cursor, boolean withExpiries) implements Pages {
+  /**
+   * The entries of a range.
+   *
+   * @param expiries null if the caller wants none
+   */
+  record OfEntries(MvccCursor cursor, @Nullable AnnouncedKeys expiries) implements Pages {
 
     private static final int PAGE_ENTRIES = 10_000;
 
@@ -31,8 +37,8 @@ sealed interface Pages extends AutoCloseable {
         page.bytes(cursor.key())
             .bytes(large ? new byte[0] : cursor.value())
             .number(large ? cursor.valueLength() : -1);
-        if (withExpiries) {
-          page.number(cursor.expireAt());
+        if (expiries != null) {
+          page.number(expiries.expireAt(cursor));
         }
       }
       return page.message();

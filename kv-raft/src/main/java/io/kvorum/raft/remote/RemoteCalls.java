@@ -3,6 +3,7 @@ package io.kvorum.raft.remote;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -10,6 +11,7 @@ import io.kvorum.api.LargeValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.AnnouncedKeys;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.backup.BackupSource;
@@ -31,6 +33,7 @@ public final class RemoteCalls implements AutoCloseable {
   private static final Duration IDLE = Duration.ofMinutes(1);
 
   private final ReplicatedKv kv;
+  private final CheckpointableStore store;
   private final BackupSource backups;
   private final Relocation relocation;
   private final Supplier<Map<String, String>> status;
@@ -43,12 +46,14 @@ public final class RemoteCalls implements AutoCloseable {
    */
   public RemoteCalls(
       ReplicatedKv kv,
+      CheckpointableStore store,
       BackupSource backups,
       Relocation relocation,
       Supplier<Map<String, String>> status,
       Executor threads,
       Timer timer) {
     this.kv = kv;
+    this.store = store;
     this.backups = backups;
     this.relocation = relocation;
     this.status = status;
@@ -155,7 +160,8 @@ public final class RemoteCalls implements AutoCloseable {
         open.add(
             () ->
                 new Pages.OfEntries(
-                    reverse ? kv.openReverseCursor(range) : kv.openCursor(range), withExpiries));
+                    reverse ? kv.openReverseCursor(range) : kv.openCursor(range),
+                    withExpiries ? new AnnouncedKeys(store, range) : null));
     Parts.Writer answer = new Parts.Writer().number(number);
     return (withExpiries ? answer.flag(true) : answer).message();
   }

@@ -181,7 +181,8 @@ public final class RemoteReplica implements AutoCloseable {
     /**
      * Takes the next entry.
      *
-     * @param expireAt as a cursor tells it, or {@link RemoteReplica#UNKNOWN_EXPIRY}
+     * @param expireAt as {@link io.kvorum.fsm.interpret.AnnouncedKeys} tells it, or {@link
+     *     RemoteReplica#UNKNOWN_EXPIRY}
      */
     boolean visit(KeyValue entry, long expireAt);
   }

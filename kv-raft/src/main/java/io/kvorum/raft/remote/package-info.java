@@ -32,7 +32,7 @@
  *                                                 none number(8)              for a large value
  *   call 5  next     number(8)                ->  byte*            its next bytes; nothing: the end
  *   call 4  entries  reverse(1) bytes bytes 1 ->  number(8) 1
- *   call 5  next     number(8)                ->  { bytes bytes large(8) expireAt(8) }
+ *   call 5  next     number(8)                ->  { bytes bytes large(8) expireAt(8) }   -2: ends with a lease
  * </pre>
  */
 @NullMarked
