@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.MapEntryBytes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -47,10 +46,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvMap<K, V> {
 
-  static {
-    MapEntryBytes.use(KvMap::bytes);
-  }
-
   private final ReplicatedKv kv;
   private final MapFormat<K, V> format;
 
@@ -88,9 +83,14 @@ public final class KvMap<K, V> {
     }
   }
 
-  private static <K, V> MapEntryBytes bytes(KvMap<K, V> map, K key, V value) {
-    Guard guard = map.kv instanceof GuardedKv ? tx -> GuardedKv.checkGuards(map.kv, tx) : null;
-    return new MapEntryBytes(map.format.key(key), map.format.value(value).clone(), guard);
+  /** The entry as the store gets it. Leases call this, see {@code MapEntryBytes}. */
+  KeyValue bytes(K key, V value) {
+    return new KeyValue(format.key(key), format.value(value).clone());
+  }
+
+  /** All guards of this map as one; null if it has none. Leases call this, too. */
+  @Nullable Guard guard() {
+    return kv instanceof GuardedKv ? tx -> GuardedKv.checkGuards(kv, tx) : null;
   }
 
   /** The prefix of all its keys in the store. */

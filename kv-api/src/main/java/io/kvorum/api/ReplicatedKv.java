@@ -164,6 +164,10 @@ public interface ReplicatedKv {
    * nothing except through its {@link Transaction}. It does not run again once the outcome of a
    * commit is unknown.
    *
+   * <p>Transactions on a contended key take turns. A body may then read writes of earlier turns
+   * that are still being committed. Its result or exception counts only if they commit; else it
+   * runs again.
+   *
    * <p>In the body, write to this store through the {@link Transaction} only. Any other write to
    * it, or a transaction in a transaction, throws {@link IllegalStateException}. The body may read
    * from this store directly, but the commit does not check such a read, so no write may depend on

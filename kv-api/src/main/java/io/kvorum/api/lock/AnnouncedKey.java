@@ -8,7 +8,6 @@ import io.kvorum.api.LargeValueException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseStep;
-import io.kvorum.api.internal.MapEntryBytes;
 import io.kvorum.api.internal.StepResult;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

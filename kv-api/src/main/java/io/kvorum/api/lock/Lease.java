@@ -10,7 +10,6 @@ import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.internal.LockKeys.Seat;
 import io.kvorum.api.internal.LockKeys.SeatKey;
 import io.kvorum.api.internal.LockKeys.Ticket;
-import io.kvorum.api.internal.MapEntryBytes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
