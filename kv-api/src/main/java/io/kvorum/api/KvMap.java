@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -188,14 +189,15 @@ public final class KvMap<K, V> {
   /** Writes a value if the key has none; returns the value that it has, or null. */
   public @Nullable V putIfAbsent(K key, V value) {
     Update put = Update.putIfAbsent(format.key(key), format.value(value));
-    return present(put, kv.update(put));
+    return orByReading(() -> present(put, kv.update(put)), map -> map.putIfAbsent(key, value));
   }
 
   /** The same, with a value that expires so long after its commit. */
   public @Nullable V putIfAbsent(K key, V value, Duration timeToLive) {
     Update put =
         Update.putIfAbsent(format.key(key), format.value(value)).withTimeToLive(timeToLive);
-    return present(put, kv.update(put));
+    return orByReading(
+        () -> present(put, kv.update(put)), map -> map.putIfAbsent(key, value, timeToLive));
   }
 
   private @Nullable V present(Update put, UpdateResult result) {
@@ -224,10 +226,24 @@ public final class KvMap<K, V> {
   /* The log compares bytes. If other bytes are an equal value, a transaction compares the values. */
   private boolean compare(
       Update update, V expected, Function<TransactionMap<K, V>, Boolean> byValue) {
-    UpdateResult result = kv.update(update);
-    return format.isValue(update.key(), result.found(), expected)
-        ? transact(byValue)
-        : result.isApplied();
+    Supplier<Boolean> inTheLog =
+        () -> {
+          UpdateResult result = kv.update(update);
+          return format.isValue(update.key(), result.found(), expected)
+              ? transact(byValue)
+              : result.isApplied();
+        };
+    return orByReading(inTheLog, byValue);
+  }
+
+  /* While writes are refused, a read still finds out that a condition does not hold. */
+  private <T extends @Nullable Object> T orByReading(
+      Supplier<T> inTheLog, Function<TransactionMap<K, V>, T> body) {
+    try {
+      return inTheLog.get();
+    } catch (DiskFullException | OverloadedException e) {
+      return transact(body);
+    }
   }
 
   /** Removes the value, if there is one. */

@@ -34,13 +34,14 @@ final class MirrorThreads {
   private final ThreadPoolExecutor loaders;
   private final Future<?> questions;
   private final Set<KvMirror<?, ?>> mirrors = new HashSet<>(); // guarded by BY_STORE
+  private long completedBefore; // of the timer's thread
 
   private MirrorThreads(ReplicatedKv kv) {
     this.kv = kv;
     this.loaders =
         new ThreadPoolExecutor(
             LOADERS,
-            LOADERS,
+            Integer.MAX_VALUE,
             IDLE_MILLIS,
             TimeUnit.MILLISECONDS,
             new LinkedBlockingQueue<>(),
@@ -81,11 +82,26 @@ final class MirrorThreads {
 
   /* Without an answer, whatever the reason, the mirrors grow older: that is how they tell. */
   private void ask() {
+    growIfStuck();
     long asked = System.nanoTime();
     CompletableFuture<Void> unused =
         CompletableFuture.completedFuture(kv)
             .thenCompose(store -> store.transactAsync(Transaction::readTimestamp))
             .thenAccept(newest -> members().forEach(one -> one.answered(this, newest, asked)));
+  }
+
+  /* Listeners run in these threads, and may wait for a mirror whose task is still in the queue. */
+  private void growIfStuck() {
+    long completed = loaders.getCompletedTaskCount();
+    int size = loaders.getCorePoolSize();
+    if (!loaders.getQueue().isEmpty() && completed == completedBefore) {
+      int more = size + Math.min(size, loaders.getQueue().size());
+
+      loaders.setCorePoolSize(more);
+    } else if (loaders.getActiveCount() == 0) {
+      loaders.setCorePoolSize(LOADERS);
+    }
+    completedBefore = completed;
   }
 
   private List<KvMirror<?, ?>> members() {

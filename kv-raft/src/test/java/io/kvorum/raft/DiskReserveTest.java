@@ -146,6 +146,21 @@ class DiskReserveTest {
   }
 
   @Test
+  void aConditionThatDoesNotHoldIsToldOnALowDisk() {
+    try (KvNode node = start()) {
+      KvMap<String, String> settings = node.kv().map("settings/", Codec.utf8(), Codec.utf8());
+      settings.put("mode", "fast");
+      Awaitility.await().until(() -> node.featureLevel() == FeatureLevel.NEWEST);
+      free.set(RESERVE - 1);
+      Awaitility.await().until(node::isDiskLow);
+      assertThat(settings.putIfAbsent("mode", "default")).isEqualTo("fast");
+      assertThat(settings.replace("mode", "slow", "default")).isFalse();
+      assertThatThrownBy(() -> settings.putIfAbsent("new", "default"))
+          .isInstanceOf(DiskFullException.class);
+    }
+  }
+
+  @Test
   void aNodeStartsOnALowDisk() {
     free.set(0);
     try (KvNode node = start()) {

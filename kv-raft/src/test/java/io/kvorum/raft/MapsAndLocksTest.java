@@ -24,7 +24,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -227,6 +229,39 @@ class MapsAndLocksTest {
       mirror.removeListener(listener);
       mirror.await(config.put("a", "4").timestamp(), PATIENCE);
       assertThat(heard).containsExactly("a null 1", "b null 2", "a 1 3");
+    }
+  }
+
+  @Test
+  void mirrorsThatAreStuckWhileTheyLoadHoldUpNoOther() throws InterruptedException {
+    int stuck = 8; // as many as the store has threads for at first
+    CountDownLatch loading = new CountDownLatch(stuck);
+    CompletableFuture<Void> goOn = new CompletableFuture<>();
+    Codec<String> slow =
+        Codec.of(
+            Codec.utf8()::encode,
+            bytes -> {
+              loading.countDown();
+              goOn.join();
+              return "";
+            });
+    KvMap<String, String> map = kv.map("stuck/", Codec.utf8(), slow);
+    map.put("k", "v");
+    List<CompletableFuture<Void>> mirrors = new ArrayList<>();
+    try {
+      for (int i = 0; i < stuck; i++) {
+        mirrors.add(
+            CompletableFuture.runAsync(
+                () -> map.mirror(9, PATIENCE.multipliedBy(2)).close(),
+                task -> new Thread(task).start()));
+      }
+      loading.await();
+      try (KvMirror<String, String> other = map(kv, "stuck/").mirror(9, PATIENCE)) {
+        assertThat(other.get("k")).isEqualTo("v");
+      }
+    } finally {
+      goOn.complete(null);
+      mirrors.forEach(CompletableFuture::join);
     }
   }
 

@@ -46,11 +46,15 @@ public final class UpdateCall {
     return updates;
   }
 
-  /** Whether the log of this group can apply it. If not, it must be a transaction. */
+  /**
+   * Whether the log of this group can apply it. If not, it must be a transaction. A new expiry
+   * rewrites the whole value, and only a transaction counts those bytes against the limits.
+   */
   public boolean suits(NodeWrites writes) {
     return !updates.isEmpty()
         && updates.size() <= InterpreterLimits.WRITE_UPDATES
         && updates.stream().mapToLong(update -> update.expected().length).sum() <= EXPECTED_BYTES
+        && updates.stream().noneMatch(update -> update.kind() == Update.Kind.EXPIRE)
         && writes.appliesUpdates();
   }
 
@@ -64,8 +68,8 @@ public final class UpdateCall {
 
   private Commit decided(Reply reply) {
     Outcome outcome = reply.outcomes().get(0);
+    unmet = outcome instanceof Outcome.Unmet latest ? latest : null; // not that of an earlier try
     if (outcome instanceof Outcome.Unmet refusal) {
-      unmet = refusal;
       return new Commit(refusal.ts(), reply.position());
     }
     updated = outcome instanceof Outcome.Updated done ? done : null;

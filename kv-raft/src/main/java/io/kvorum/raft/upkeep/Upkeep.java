@@ -148,16 +148,9 @@ public final class Upkeep implements AutoCloseable {
                 (reply, error) -> {
                   if (error != null || !reply.isSuccess()) {
                     LOG.debug("{} was not carried out: {} {}", request, reply, error);
-                  } else {
-                    tellOthers();
                   }
                   return reply;
                 });
-  }
-
-  /* In a quiet group nothing else would tell them before the next heartbeat what is committed. */
-  private void tellOthers() {
-    server.others().forEach(server::tellCommitIndex);
   }
 
   private void rest(long nanos) {
