@@ -13,6 +13,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LargeValueException;
+import io.kvorum.api.LockBusyException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
@@ -75,6 +76,7 @@ final class ProblemTest {
           GroupExistsException.class,
           KeyLockedException.class,
           LargeValueException.class,
+          LockBusyException.class,
           LockLostException.class,
           SnapshotFormatException.class,
           StoreLockedException.class,
