@@ -7,7 +7,13 @@ import java.time.Duration;
  * The store has answered, and others have held the lock for the whole wait. Any other {@link
  * UnavailableException} of a lock means that the store was not reached.
  *
- * <p>Example: {@link TryLaterException}.
+ * <pre>{@code
+ * try (HeldLock lock = lease.lock("import", Duration.ofMillis(100))) {
+ *   return "imported with token " + lock.token();
+ * } catch (LockBusyException e) {
+ *   return "another process imports";
+ * }
+ * }</pre>
  */
 public final class LockBusyException extends UnavailableException {
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Guard;
 import io.kvorum.api.KvMap;
+import io.kvorum.api.LockBusyException;
 import io.kvorum.api.LockLostException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
@@ -116,6 +117,24 @@ class LocksGuideTest {
     // javadoc ends
     assertThat(kv.get(key)).isEqualTo(value);
     assertThatThrownBy(() -> process.lock("accounts/7", LIFE)).hasMessageContaining("closed");
+  }
+
+  @Test
+  void aBusyLock() {
+    try (HeldLock unused = lease.lock("import", LIFE)) {
+      assertThat(importOnce()).isEqualTo("another process imports");
+    }
+    assertThat(importOnce()).startsWith("imported");
+  }
+
+  private static String importOnce() {
+    // javadoc: LockBusyException
+    try (HeldLock lock = lease.lock("import", Duration.ofMillis(100))) {
+      return "imported with token " + lock.token();
+    } catch (LockBusyException e) {
+      return "another process imports";
+    }
+    // javadoc ends
   }
 
   @Test
