@@ -41,7 +41,7 @@ final class MirrorThreads {
     this.loaders =
         new ThreadPoolExecutor(
             LOADERS,
-            Integer.MAX_VALUE,
+            LOADERS,
             IDLE_MILLIS,
             TimeUnit.MILLISECONDS,
             new LinkedBlockingQueue<>(),
@@ -97,6 +97,7 @@ final class MirrorThreads {
     if (!loaders.getQueue().isEmpty() && completed == completedBefore) {
       int more = size + Math.min(size, loaders.getQueue().size());
 
+      loaders.setMaximumPoolSize(Math.max(more, loaders.getMaximumPoolSize()));
       loaders.setCorePoolSize(more);
     } else if (loaders.getActiveCount() == 0) {
       loaders.setCorePoolSize(LOADERS);

@@ -16,6 +16,8 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TransactionMap;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.watch.Watches;
@@ -150,6 +152,14 @@ class MapsAndLocksTest {
           try (Lease lease = Lease.open(store, Lease.LONGEST)) {
             assertThatThrownBy(() -> lease.announce(foreign, "k", "v"))
                 .isInstanceOf(InvalidArgumentException.class);
+            try (HeldLock lock = lease.lock("guard", PATIENCE)) {
+              boolean sharesKeys = other.exists(new LockKeys.SeatKey("guard", 0).encode());
+              if (!sharesKeys) { // sharded() shows the keys of its groups
+                assertThatThrownBy(() -> foreign.guardedBy(lock).put("k", "v"))
+                    .isInstanceOf(InvalidArgumentException.class)
+                    .hasMessageContaining("another store");
+              }
+            }
             assertThat(foreign.size()).isZero();
           }
         }
@@ -170,6 +180,22 @@ class MapsAndLocksTest {
                 () -> assertThat(mirror.stream()).containsExactly(Map.entry("here", "v")));
       }
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void aWatchOverGroupsEndsAsUnavailableWhenItsNodeCloses() throws InterruptedException {
+    Watched watched;
+    try (KvNode own = KvNode.open(folder.resolve("closing"))) {
+      String members = own.id() + "=" + own.members().values().iterator().next().address();
+      own.groups().add("a", members).awaitLeader(PATIENCE);
+      own.groups().route(Routes.all("a"));
+      ReplicatedKv sharded = own.groups().sharded().withTimeout(PATIENCE);
+      watched = Watched.of(sharded, KeyRange.all(), sharded.readTimestamp());
+      long written = map(sharded, "closing/").put("k", "v").timestamp();
+      assertThat(watched.next()).isEqualTo(written);
+    }
+    assertThat(watched.next()).isInstanceOf(UnavailableException.class);
   }
 
   @Test

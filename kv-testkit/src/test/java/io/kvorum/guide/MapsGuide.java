@@ -65,7 +65,7 @@ final class MapsGuide {
   }
 
   static int maxUploads(KvMirror<String, String> config) {
-    return Integer.parseInt(config.getOrDefault("uploads", "4")); // from memory, always current
+    return Integer.parseInt(config.getOrDefault("uploads", "4")); // from memory
   }
 
   // guide ends

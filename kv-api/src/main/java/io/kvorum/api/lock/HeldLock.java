@@ -108,7 +108,10 @@ public final class HeldLock implements Guard, AutoCloseable {
   @Override
   public void check(Transaction transaction) {
     Seat found = isHeld() ? LockTable.seat(transaction, seat) : null;
-    if (found == null || !found.owner().equals(claim.id)) {
+    if (found == null && isHeld() && !claim.keeper.kv.owns(transaction)) {
+      throw new InvalidArgumentException(
+          "the lock \"" + name() + "\" is of another store, so it cannot guard this write");
+    } else if (found == null || !found.owner().equals(claim.id)) {
       throw new LockLostException(name(), seat.encode());
     }
   }

@@ -2,6 +2,7 @@
 package io.kvorum.raft.watch;
 
 import io.kvorum.api.CommitEvent;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.call.CompletionCause;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -184,6 +185,9 @@ final class Subscription implements Flow.Subscription, Runnable {
           setAlarm(progress.nanosUntilDue(reader.position()));
           return true;
         }
+      } catch (
+          IllegalStateException e) { // of a further group's store, which closes before this one
+        error.compareAndSet(null, new UnavailableException(String.valueOf(e.getMessage()), e));
       } catch (Throwable e) {
         error.compareAndSet(null, e);
       }

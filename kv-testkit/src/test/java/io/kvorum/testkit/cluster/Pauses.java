@@ -11,6 +11,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -92,7 +93,7 @@ final class Pauses {
     }
     if (store instanceof LeaseLog && arguments != null && method.getName().equals("submit")) {
       arguments[1] = shortened((LeaseBatch) Objects.requireNonNull(arguments[1]));
-    } else if (store instanceof LeaseLog || method.getName().equals("watch")) {
+    } else if (store instanceof LeaseLog || Set.of("watch", "owns").contains(method.getName())) {
       return invoke(store, method, arguments); // these never wait
     }
     @Nullable Object[] given = arguments;
