@@ -2,7 +2,7 @@
 (* SPDX-License-Identifier: Apache-2.0
 
    Transactions and reads over several Raft groups, and why they are strictly serializable. The
-   packages io.kvorum.raft.shard and io.kvorum.fsm.interpret describe the protocol. A configuration
+   packages io.kvorum.raft.internal.shard and io.kvorum.fsm.interpret describe the protocol. A configuration
    names the groups, the transactions, and at most one thing that is done wrong.
 
    A group is one log, which loses nothing. It has one key, and a clock of its own. The value of a key
@@ -29,8 +29,8 @@ VARIABLES
 vars == <<time, start, part, at, order, read, rests>>
 
 Txns == DOMAIN Work
-Decider(t) == CHOOSE g \in Work[t].writes : TRUE
-Partners(t) == (Work[t].reads \cup Work[t].writes) \ {Decider(t)}
+Coordinator(t) == CHOOSE g \in Work[t].writes : TRUE
+Participants(t) == (Work[t].reads \cup Work[t].writes) \ {Coordinator(t)}
 IsDecided(t) == \E i \in 1..Len(order) : order[i] = t
 
 Max(a, b) == IF a > b THEN a ELSE b
@@ -72,7 +72,7 @@ Fits(t, g) ==
             /\ g \notin Work[t].writes \/ Wrong = "locks only what it writes"
 
 Prepare(t, g) ==
-  /\ Partners(t) # {} /\ g \in Partners(t) \cup {Decider(t)}
+  /\ Participants(t) # {} /\ g \in Participants(t) \cup {Coordinator(t)}
   /\ part[t][g] = "unknown" /\ Fits(t, g) /\ g \notin rests
   /\ part' = [part EXCEPT ![t][g] = "prepared"]
   /\ UNCHANGED <<time, start, at, order, read, rests>>
@@ -83,12 +83,12 @@ Commit(t, g) ==
      /\ at' = [at EXCEPT ![t][g] = ts]
      /\ part' = [part EXCEPT ![t][g] = "committed"]
 
-(* All parts were prepared. One that was aborted since makes no difference: the decider was aborted
+(* All parts were prepared. One that was aborted since makes no difference: the coordinator was aborted
    before, and is not prepared any more. A transaction of one group needs no other step than this. *)
 Decide(t) ==
-  LET g == Decider(t)
-  IN /\ IF Partners(t) = {} THEN part[t][g] = "unknown" /\ Fits(t, g) ELSE part[t][g] = "prepared"
-     /\ \A p \in Partners(t) : part[t][p] \in {"prepared", "aborted"}
+  LET g == Coordinator(t)
+  IN /\ IF Participants(t) = {} THEN part[t][g] = "unknown" /\ Fits(t, g) ELSE part[t][g] = "prepared"
+     /\ \A p \in Participants(t) : part[t][p] \in {"prepared", "aborted"}
      /\ g \notin rests
      /\ Commit(t, g)
      /\ order' = Append(order, t)
@@ -98,30 +98,30 @@ Decide(t) ==
 (* What anybody does to end a transaction: its node, one that sweeps up, or a read that meets it. *)
 
 CommitPart(t, g) ==
-  /\ g \in Partners(t) /\ part[t][g] = "prepared" /\ part[t][Decider(t)] = "committed"
+  /\ g \in Participants(t) /\ part[t][g] = "prepared" /\ part[t][Coordinator(t)] = "committed"
   /\ Commit(t, g)
   /\ UNCHANGED <<start, order, read, rests>>
 
-(* The decider aborts what is not decided, also if it has never heard of it: then it never will. *)
+(* The coordinator aborts what is not decided, also if it has never heard of it: then it never will. *)
 Abort(t) ==
-  /\ Partners(t) # {} /\ part[t][Decider(t)] \in {"unknown", "prepared"}
-  /\ part' = [part EXCEPT ![t][Decider(t)] = "aborted"]
+  /\ Participants(t) # {} /\ part[t][Coordinator(t)] \in {"unknown", "prepared"}
+  /\ part' = [part EXCEPT ![t][Coordinator(t)] = "aborted"]
   /\ UNCHANGED <<time, start, at, order, read, rests>>
 
-(* A commit that all have heard of is forgotten. So one that the decider has forgotten, and that is
+(* A commit that all have heard of is forgotten. So one that the coordinator has forgotten, and that is
    prepared elsewhere, was aborted. *)
 AbortPart(t, g) ==
-  /\ g \in Partners(t) /\ part[t][g] = "prepared"
-  /\ \/ part[t][Decider(t)] \in {"aborted", "forgotten"}
-     \/ Wrong = "aborts what the decider does not know" /\ part[t][Decider(t)] = "unknown"
+  /\ g \in Participants(t) /\ part[t][g] = "prepared"
+  /\ \/ part[t][Coordinator(t)] \in {"aborted", "forgotten"}
+     \/ Wrong = "aborts what the coordinator does not know" /\ part[t][Coordinator(t)] = "unknown"
   /\ part' = [part EXCEPT ![t][g] = "aborted"]
   /\ UNCHANGED <<time, start, at, order, read, rests>>
 
 Forget(t) ==
-  /\ Partners(t) # {} /\ part[t][Decider(t)] = "committed"
-  /\ \/ \A p \in Partners(t) : part[t][p] = "committed"
+  /\ Participants(t) # {} /\ part[t][Coordinator(t)] = "committed"
+  /\ \/ \A p \in Participants(t) : part[t][p] = "committed"
      \/ Wrong = "forgets before all have heard"
-  /\ part' = [part EXCEPT ![t][Decider(t)] = "forgotten"]
+  /\ part' = [part EXCEPT ![t][Coordinator(t)] = "forgotten"]
   /\ UNCHANGED <<time, start, at, order, read, rests>>
 
 ---------------------------------------------------------------------------------
@@ -148,7 +148,7 @@ TakeNewest(g) ==
 (* A part that was committed since is missing for certain. One that is prepared may be decided. *)
 Look(g) ==
   /\ <<g, "look">> \in read.left
-  /\ LET parts == {t \in Txns : g \in Partners(t) \cap Work[t].writes}
+  /\ LET parts == {t \in Txns : g \in Participants(t) \cap Work[t].writes}
          open == {t \in parts : part[t][g] = "prepared" /\ Wrong # "does not ask for decisions"}
          rest == read.left \ {<<g, "look">>}
      IN read' = IF \E t \in parts : at[t][g] > read.ts[g]
@@ -179,7 +179,7 @@ HoldUp(g) ==
   /\ read.step = "holds up" /\ g \notin read.of
   /\ rests' = IF Wrong = "does not hold up writes" THEN rests ELSE rests \cup {g}
   /\ read' = [read EXCEPT !.of = @ \cup {g}, !.top = Max(@, time[g]),
-       !.left = @ \cup {<<g, t>> : t \in {t \in Txns : g \in Partners(t) /\ part[t][g] = "prepared"}}]
+       !.left = @ \cup {<<g, t>> : t \in {t \in Txns : g \in Participants(t) /\ part[t][g] = "prepared"}}]
   /\ LogsUnchanged
 
 (* What is decided is committed everywhere. The highest timestamp is the cut. *)

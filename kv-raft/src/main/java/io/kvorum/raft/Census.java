@@ -2,9 +2,9 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.host.Member;
-import io.kvorum.raft.peer.PeerAnswer;
-import io.kvorum.raft.peer.Refusal;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.Refusal;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

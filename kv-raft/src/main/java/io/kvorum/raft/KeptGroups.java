@@ -4,14 +4,14 @@ package io.kvorum.raft;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.backup.Backups;
-import io.kvorum.raft.backup.GroupsBackup;
-import io.kvorum.raft.backup.Moment;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.call.Waiting;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.read.AppliedWaiters;
-import io.kvorum.raft.shard.Sharding;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.backup.Moment;
+import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.shard.Sharding;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -29,12 +29,12 @@ import java.util.function.Function;
  * @param timeout of calls
  */
 record KeptGroups(
-    GroupReplica firstReplica,
-    Function<String, Optional<GroupReplica>> replicas,
+    Replica firstReplica,
+    Function<String, Optional<Replica>> replicas,
     Set<String> hosted,
     Sharding sharding,
     Duration timeout)
-    implements GroupsBackup.Groups {
+    implements GroupsArchiver.Groups {
 
   @Override
   public Backups first() {
@@ -55,7 +55,7 @@ record KeptGroups(
     return sources;
   }
 
-  private GroupReplica here(String name) {
+  private Replica here(String name) {
     return replicas
         .apply(name)
         .orElseThrow(

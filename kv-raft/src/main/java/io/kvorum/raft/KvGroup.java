@@ -5,24 +5,24 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.access.Door;
-import io.kvorum.raft.access.StoreAnswers;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.group.Membership;
-import io.kvorum.raft.group.ReplicaState;
-import io.kvorum.raft.host.GroupSeat;
-import io.kvorum.raft.host.Host;
-import io.kvorum.raft.host.HostProcess;
-import io.kvorum.raft.host.NodeSettings;
-import io.kvorum.raft.host.Opened;
-import io.kvorum.raft.host.RaftPort;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.node.Opened;
+import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.remote.Door;
+import io.kvorum.raft.internal.remote.StoreAnswers;
+import io.kvorum.raft.internal.replica.Membership;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.replica.ReplicaState;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
-import io.kvorum.raft.read.ReadPoint;
-import io.kvorum.raft.tls.Speaker;
 import io.kvorum.store.ArgumentChecks;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvGroup {
 
-  private record Running(GroupReplica replica, NodeShutdown shutdown) {}
+  private record Running(Replica replica, NodeShutdown shutdown) {}
 
   private final String name;
   private final @Nullable Running running;
@@ -55,7 +55,7 @@ public final class KvGroup {
   /**
    * Starts a replica; when this throws, nothing is left open.
    *
-   * @param points find the timestamps of reads for nodes that have no replica
+   * @param timestamps find the timestamps of reads for nodes that have no replica
    * @param threads read the store for them
    * @param nodes as {@link Door} takes it
    */
@@ -64,18 +64,18 @@ public final class KvGroup {
       Host node,
       RaftPort port,
       NodeSettings settings,
-      Supplier<ReadPoint> points,
+      Supplier<TimestampSource> timestamps,
       Executor threads,
-      Function<Speaker, Optional<String>> nodes)
+      Function<PeerIdentity, Optional<String>> nodes)
       throws IOException {
     Opened opened = new Opened();
     try {
       Host host = node.forGroup(settings, opened);
       ReplicaState state = ReplicaState.open(host, opened);
-      StoreAnswers answers = new StoreAnswers(state.store(), state.applied(), points, threads);
+      StoreAnswers answers = new StoreAnswers(state.store(), state.applied(), timestamps, threads);
       GroupSeat seat = port.add(host, new Door(state, answers::answer, nodes), opened);
       ServerStop stop = new ServerStop(seat, state.machine());
-      GroupReplica replica = new GroupReplica(host, state, seat);
+      Replica replica = new Replica(host, state, seat);
       replica.start(() -> stop.afterFailure(replica));
       return new KvGroup(
           name, new Running(replica, new NodeShutdown(host, seat, null, replica, stop)), null);
@@ -180,7 +180,7 @@ public final class KvGroup {
    * @throws UnavailableException if the replica is closed
    */
   public NodeStatistics statistics() {
-    GroupReplica replica = replica();
+    Replica replica = replica();
     if (replica.state().serving().isClosing()) {
       throw replica.state().serving().refusal();
     }
@@ -230,14 +230,14 @@ public final class KvGroup {
         : Optional.of(new Census.View(name, index, membership.addresses()));
   }
 
-  private GroupReplica serving() {
-    GroupReplica replica = replica();
+  private Replica serving() {
+    Replica replica = replica();
     replica.state().serving().check();
     return replica;
   }
 
   /** Throws if it could not be started. */
-  GroupReplica replica() {
+  Replica replica() {
     if (running == null) {
       throw new StoreFailedException(
           "group " + name + " could not be started on this node: " + notStarted, notStarted);
@@ -252,7 +252,7 @@ public final class KvGroup {
     Running open = running;
     if (open != null && open.replica().state().serving().close()) {
       boolean unused =
-          HostProcess.inDaemon(
+          Threads.call(
               "kvorum-" + name + "-close",
               () -> {
                 open.shutdown().run();

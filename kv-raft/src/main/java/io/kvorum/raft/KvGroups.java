@@ -17,22 +17,23 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
-import io.kvorum.raft.access.FarGroup;
-import io.kvorum.raft.access.RouteCalls;
-import io.kvorum.raft.backup.Backups;
 import io.kvorum.raft.backup.GroupsBackup;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.host.GroupFolder;
-import io.kvorum.raft.host.Host;
-import io.kvorum.raft.host.HostProcess;
-import io.kvorum.raft.host.Joining;
-import io.kvorum.raft.host.Member;
-import io.kvorum.raft.host.NodeSettings;
-import io.kvorum.raft.host.RaftPort;
-import io.kvorum.raft.kv.NodeTransactions;
-import io.kvorum.raft.shard.Sharding;
-import io.kvorum.raft.tls.Speaker;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.client.Transactions;
+import io.kvorum.raft.internal.node.GroupFolder;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.Joining;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.remote.RemoteGroup;
+import io.kvorum.raft.internal.remote.RouteCalls;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.shard.Sharding;
+import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
@@ -52,7 +53,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -80,7 +80,7 @@ public final class KvGroups {
 
   private final Host host;
   private final RaftPort port;
-  private final GroupReplica first;
+  private final Replica first;
 
   private final Sharding sharding;
   private final Placement placement;
@@ -90,19 +90,12 @@ public final class KvGroups {
   private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
   private boolean closed; // guarded by changes
 
-  KvGroups(Host host, RaftPort port, GroupReplica first) {
+  KvGroups(Host host, RaftPort port, Replica first) {
     this.host = host;
     this.port = port;
     this.first = first;
 
-    this.askedByOthers =
-        Executors.newFixedThreadPool(
-            THREADS_FOR_OTHERS,
-            task -> {
-              Thread thread = new Thread(task, "kvorum-" + host.id() + "-asked");
-              thread.setDaemon(true);
-              return thread;
-            });
+    this.askedByOthers = Threads.pool("kvorum-" + host.id() + "-asked", THREADS_FOR_OTHERS);
     this.sharding =
         new Sharding(
             first,
@@ -111,7 +104,7 @@ public final class KvGroups {
             name -> replica(name).filter(own -> !own.getsData()),
             this::elsewhere,
             name -> host.settings().groupId(name).getMostSignificantBits(),
-            host.timer(),
+            host.scheduler(),
             host.threads(),
             host.settings().requestTimeout());
     this.placement =
@@ -122,13 +115,13 @@ public final class KvGroups {
   }
 
   /** This node's replica of its first group. */
-  GroupReplica first() {
+  Replica first() {
     return first;
   }
 
   /** Why somebody is none of the nodes, which are the members of the first group. */
-  Optional<String> objection(Speaker speaker) {
-    return port.first().identities().whyNoMember(speaker);
+  Optional<String> denial(PeerIdentity sender) {
+    return port.first().identities().whyNoMember(sender);
   }
 
   /** Starts those that the directory holds; one that fails says so itself. */
@@ -215,7 +208,7 @@ public final class KvGroups {
     String name = folder.name();
     folder.endDeletion();
     return KvGroup.start(
-        name, host, port, settings, () -> sharding.pointsOf(name), askedByOthers, this::objection);
+        name, host, port, settings, () -> sharding.timestampsOf(name), askedByOthers, this::denial);
   }
 
   /**
@@ -292,7 +285,7 @@ public final class KvGroups {
     GroupFolder folder = GroupFolder.of(host.directory(), name);
     synchronized (changes) {
       // A replica that was added while the group could not be reached does not ask to be taken in.
-      if (!closed && replica(name).filter(GroupReplica::waitsToBeAdded).isPresent()) {
+      if (!closed && replica(name).filter(Replica::waitsToBeAdded).isPresent()) {
         Optional<Census.View> view = placement.withoutSelf(name);
         if (view.isPresent()) {
           get(name).close();
@@ -315,7 +308,7 @@ public final class KvGroups {
     } else if (known != null) {
       known.close();
     }
-    KvGroup started = HostProcess.inDaemon("kvorum-" + host.id() + "-group", start);
+    KvGroup started = Threads.call("kvorum-" + host.id() + "-group", start);
     groups.put(name, started);
     return started;
   }
@@ -398,16 +391,16 @@ public final class KvGroups {
   }
 
   /* Empty if it has none that works. */
-  private Optional<GroupReplica> replica(String name) {
+  private Optional<Replica> replica(String name) {
     KvGroup group = groups.get(name);
     return group == null || group.failure().isPresent()
         ? Optional.empty()
         : Optional.of(group.replica());
   }
 
-  private FarGroup elsewhere(String name, NodeTransactions transactions) {
+  private RemoteGroup elsewhere(String name, Transactions transactions) {
     NodeSettings settings = host.settings();
-    return new FarGroup(
+    return new RemoteGroup(
         settings.groupId(name),
         settings.ofGroup(name, settings.dataDir(), List.of(), List.of()),
         host,
@@ -602,7 +595,7 @@ public final class KvGroups {
   public Instant backup(Path folder) {
     ArgumentChecks.notNull(folder, "folder");
     first.state().serving().check();
-    return GroupsBackup.once(host.id(), kept(), folder, Duration.ofDays(1));
+    return GroupsArchiver.once(host.id(), kept(), folder, Duration.ofDays(1));
   }
 
   /**
@@ -617,12 +610,12 @@ public final class KvGroups {
     ArgumentChecks.notNull(folder, "folder");
     Backups.checkInterval(every);
     first.state().serving().check();
-    GroupsBackup kept = GroupsBackup.keep(host.id(), kept(), folder, every, keptBackups::remove);
+    GroupsBackup kept = GroupsArchiver.keep(host.id(), kept(), folder, every, keptBackups::remove);
     keptBackups.add(kept);
     return kept;
   }
 
-  private GroupsBackup.Groups kept() {
+  private GroupsArchiver.Groups kept() {
     return new KeptGroups(
         first, this::replica, groups.keySet(), sharding, host.settings().requestTimeout());
   }
@@ -674,20 +667,17 @@ public final class KvGroups {
 
   private CompletableFuture<Void> end(KvGroup group) {
     CompletableFuture<Void> end = new CompletableFuture<>();
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                group.close();
-              } catch (RuntimeException | Error e) {
-                LOG.warn("{}: group {} was not closed", host.id(), group.name(), e);
-              } finally {
-                end.complete(null);
-              }
-            },
-            "kvorum-" + host.id() + "-close");
-    thread.setDaemon(true);
-    thread.start();
+    Threads.start(
+        "kvorum-" + host.id() + "-close",
+        () -> {
+          try {
+            group.close();
+          } catch (RuntimeException | Error e) {
+            LOG.warn("{}: group {} was not closed", host.id(), group.name(), e);
+          } finally {
+            end.complete(null);
+          }
+        });
     return end;
   }
 

@@ -15,16 +15,17 @@ import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.call.Serving;
-import io.kvorum.raft.call.Waiting;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.group.LocalStoreView;
-import io.kvorum.raft.group.ReplicaState;
-import io.kvorum.raft.group.ReplicatedStoreView;
-import io.kvorum.raft.host.GroupSeat;
-import io.kvorum.raft.host.Host;
-import io.kvorum.raft.host.Member;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.replica.LocalStoreView;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.replica.ReplicaState;
+import io.kvorum.raft.internal.replica.ReplicatedStoreView;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
@@ -74,7 +75,7 @@ public final class KvNode implements AutoCloseable {
   private static final long CLOSE_SECONDS = 120;
 
   private final Host host;
-  private final GroupReplica group;
+  private final Replica group;
   private final KvGroups groups;
   private final NodeShutdown shutdown;
   private final MvccStore replicatedView;
@@ -85,7 +86,7 @@ public final class KvNode implements AutoCloseable {
   KvNode(Host host, ReplicaState state, GroupSeat seat) {
     this.host = host;
     this.stop = new ServerStop(seat, state.machine());
-    this.group = new GroupReplica(host, state, seat);
+    this.group = new Replica(host, state, seat);
     this.groups = new KvGroups(host, seat.port(), group);
     this.shutdown = new NodeShutdown(host, seat, groups, group, stop);
     this.replicatedView = new ReplicatedStoreView(state.store());
@@ -274,7 +275,7 @@ public final class KvNode implements AutoCloseable {
     Deadline deadline = Deadline.after(timeout);
     serving().check();
     return Waiting.until(
-        deadline, group.readPoints().applied(index, deadline), UnavailableException::new);
+        deadline, group.readTimestamps().applied(index, deadline), UnavailableException::new);
   }
 
   /**
@@ -477,7 +478,7 @@ public final class KvNode implements AutoCloseable {
       throw new KvException("replica " + id() + " has not closed within " + CLOSE_SECONDS + " s");
     }
     if (isFirst && closed.isCompletedExceptionally()) {
-      var unused = Waiting.until(new Deadline(System.nanoTime(), 0), closed, KvException::new);
+      var unused = Waiting.until(Deadline.passed(), closed, KvException::new);
     }
   }
 
@@ -497,9 +498,7 @@ public final class KvNode implements AutoCloseable {
   }
 
   private void daemon(String job, Runnable work) {
-    Thread thread = new Thread(work, "kvorum-" + id() + "-" + job);
-    thread.setDaemon(true);
-    thread.start();
+    Threads.start("kvorum-" + id() + "-" + job, work);
   }
 
   private Serving serving() {

@@ -8,19 +8,20 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.interpret.InterpreterLimits;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.host.Bootstrap;
-import io.kvorum.raft.host.DataDirectory;
-import io.kvorum.raft.host.HostProcess;
-import io.kvorum.raft.host.Member;
-import io.kvorum.raft.host.MemberNames;
-import io.kvorum.raft.host.NodeSettings;
-import io.kvorum.raft.host.RaftSettings;
-import io.kvorum.raft.host.RestoredDirectory;
+import io.kvorum.raft.internal.node.Bootstrap;
+import io.kvorum.raft.internal.node.DataDirectory;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.MemberNames;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.node.RaftSettings;
+import io.kvorum.raft.internal.node.RestoredDirectory;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.submit.LeaderRoute;
+import io.kvorum.raft.internal.tls.Tls;
+import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.raft.observe.NodeListener;
-import io.kvorum.raft.submit.Route;
-import io.kvorum.raft.tls.Tls;
-import io.kvorum.raft.tls.Transport;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.MemoryBudget;
 import io.kvorum.store.NativePath;
@@ -77,8 +78,8 @@ final class NodeBuilder implements KvNode.Builder {
   private Duration retention = Duration.ofMinutes(10);
   private Duration sessionTimeToLive = Duration.ofHours(1);
   private Duration uploadTimeToLive = Duration.ofMinutes(10);
-  private LongSupplier epochMillis = System::currentTimeMillis;
-  private UnaryOperator<Route> route = UnaryOperator.identity();
+  private LongSupplier epochMillis = Ticker.SYSTEM::epochMillis;
+  private UnaryOperator<LeaderRoute> route = UnaryOperator.identity();
   private boolean insecureTransport;
   private Transport transport = Transport.PLAIN;
   private List<String> join = List.of();
@@ -274,7 +275,7 @@ final class NodeBuilder implements KvNode.Builder {
   }
 
   /** For tests: puts faults into the node's ways into the log. */
-  NodeBuilder route(UnaryOperator<Route> around) {
+  NodeBuilder route(UnaryOperator<LeaderRoute> around) {
     route = around;
     return this;
   }
@@ -335,7 +336,7 @@ final class NodeBuilder implements KvNode.Builder {
               + " another one, or clear the flag with Thread.interrupted()",
           null);
     }
-    return HostProcess.inDaemon("kvorum-" + id + "-start", () -> NodeStart.start(settings));
+    return Threads.call("kvorum-" + id + "-start", () -> NodeStart.start(settings));
   }
 
   /** Checks what only the whole description tells. */

@@ -3,12 +3,12 @@ package io.kvorum.raft;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
-import io.kvorum.raft.call.Waiting;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.host.DataDirectory;
-import io.kvorum.raft.host.GroupSeat;
-import io.kvorum.raft.host.Host;
-import io.kvorum.raft.server.LogClosing;
+import io.kvorum.raft.internal.node.DataDirectory;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.ratis.LogClosing;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.store.rocks.db.BlockCache;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -31,11 +31,11 @@ final class NodeShutdown {
   private final Host host;
   private final GroupSeat seat;
   private final @Nullable KvGroups groups;
-  private final GroupReplica group;
+  private final Replica group;
   private final ServerStop stop;
 
   NodeShutdown(
-      Host host, GroupSeat seat, @Nullable KvGroups groups, GroupReplica group, ServerStop stop) {
+      Host host, GroupSeat seat, @Nullable KvGroups groups, Replica group, ServerStop stop) {
     this.host = host;
     this.seat = seat;
     this.groups = groups;
@@ -50,18 +50,18 @@ final class NodeShutdown {
     }
     group.backups().close(); // while there is a log to read
     group.leave();
-    host.timer().beginStop();
+    host.scheduler().beginStop();
     group.settle();
     if (groups != null) {
       host.keeper().close();
     }
     seat.links().close(); // first: the next one may wait for an answer
     group.endThreads();
-    LogClosing.hasten(seat.server(), host.timer());
+    LogClosing.hasten(seat.server(), host.scheduler());
     CompletableFuture<?> end = stop.begin();
     boolean hasEnded = Waiting.untilDone(end, SERVER_SECONDS);
     finishCallbacks();
-    host.timer().close();
+    host.scheduler().close();
     if (!hasEnded || end.isCompletedExceptionally()) {
       // A store closed under a running apply thread would take the process down.
       throw new KvException(
@@ -75,7 +75,7 @@ final class NodeShutdown {
     }
     closePort();
     if (groups != null) {
-      host.parts().close(); // nobody sends any more
+      host.blobs().close(); // nobody sends any more
     }
     // Each is closed whatever becomes of the others: the last flush of a store may fail.
     try (DataDirectory directory = host.directory();

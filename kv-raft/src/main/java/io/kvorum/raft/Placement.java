@@ -4,13 +4,13 @@ package io.kvorum.raft;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.health.FurtherGroups;
-import io.kvorum.raft.host.Host;
-import io.kvorum.raft.peer.PeerAnswer;
-import io.kvorum.raft.peer.PeerLinks;
-import io.kvorum.raft.peer.PeerRequest;
-import io.kvorum.raft.shard.Sharding;
+import io.kvorum.raft.internal.health.FurtherGroups;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.shard.Sharding;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -42,7 +42,7 @@ final class Placement implements FurtherGroups {
   private static final int PATIENT_SEARCHES = 3;
 
   private final Host host;
-  private final GroupReplica first;
+  private final Replica first;
   private final PeerLinks links;
   private final Map<String, KvGroup> groups;
   private final Sharding sharding;
@@ -63,7 +63,7 @@ final class Placement implements FurtherGroups {
    */
   Placement(
       Host host,
-      GroupReplica first,
+      Replica first,
       PeerLinks links,
       Map<String, KvGroup> groups,
       Sharding sharding,
@@ -188,7 +188,7 @@ final class Placement implements FurtherGroups {
 
   private void searchAgain() {
     if (first.health().live().isYes()) {
-      host.timer().later(knowsItsGroups ? LATER_NANOS : SOON_NANOS, this::search);
+      host.scheduler().later(knowsItsGroups ? LATER_NANOS : SOON_NANOS, this::search);
     }
   }
 

@@ -7,20 +7,20 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
-import io.kvorum.fsm.interpret.PartReads;
-import io.kvorum.fsm.wire.Part;
-import io.kvorum.raft.backup.BackupParts;
-import io.kvorum.raft.host.DataDirectory;
-import io.kvorum.raft.host.GroupFolder;
-import io.kvorum.raft.host.HistoryFork;
-import io.kvorum.raft.host.Member;
-import io.kvorum.raft.host.NodeSettings;
-import io.kvorum.raft.host.ReplicaIdentity;
-import io.kvorum.raft.log.RaftLogTail;
-import io.kvorum.raft.log.StoredLog;
-import io.kvorum.raft.member.Acquaintances;
-import io.kvorum.raft.member.StoredMembers;
-import io.kvorum.raft.parts.PartStore;
+import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.backup.BackupBlobs;
+import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.raft.internal.log.RaftLogTail;
+import io.kvorum.raft.internal.log.StoredLog;
+import io.kvorum.raft.internal.member.PeerIncarnations;
+import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.node.DataDirectory;
+import io.kvorum.raft.internal.node.GroupFolder;
+import io.kvorum.raft.internal.node.HistoryFork;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
@@ -169,7 +169,7 @@ public final class Recovery implements AutoCloseable {
         if (!Files.isDirectory(source)) {
           throw new InvalidArgumentException(source + " is neither a data directory nor a backup");
         }
-        directories.addAll(BackupParts.in(source));
+        directories.addAll(BackupBlobs.in(source));
       }
       // On a copy: the end of the log counts as committed only when the recovery begins.
       Path checkpoint = scratch.path().resolve("checkpoint");
@@ -179,22 +179,22 @@ public final class Recovery implements AutoCloseable {
       try (CheckpointableStore copy = openStore(scratch.path())) {
         copy.installCheckpoint(checkpoint);
         StoredLog.applyAll(log, copy);
-        return PartReads.keys(copy, lackingAfterCopying(copy, directories));
+        return BlobReads.keys(copy, lackingAfterCopying(copy, directories));
       }
     } catch (IOException e) {
       throw DataDirectory.unusable(dir, e);
     }
   }
 
-  private Set<Part> lackingAfterCopying(CheckpointableStore store, List<Path> directories)
+  private Set<Blob> lackingAfterCopying(CheckpointableStore store, List<Path> directories)
       throws IOException {
-    PartStore parts = PartStore.open(dir.resolve("parts"));
-    Set<Part> wanted = new HashSet<>();
-    long unused = PartReads.visit(store, wanted::add);
-    Set<Part> lacking = new HashSet<>();
-    for (Part part : wanted) {
+    BlobStore parts = BlobStore.open(dir.resolve("parts"));
+    Set<Blob> wanted = new HashSet<>();
+    long unused = BlobReads.visit(store, wanted::add);
+    Set<Blob> lacking = new HashSet<>();
+    for (Blob part : wanted) {
       if (parts.read(part) == null) {
-        BackupParts.find(part, directories)
+        BackupBlobs.find(part, directories)
             .ifPresentOrElse(
                 bytes -> parts.store(part, ByteBuffer.wrap(bytes)), () -> lacking.add(part));
       }
@@ -230,7 +230,7 @@ public final class Recovery implements AutoCloseable {
       for (GroupFolder further : GroupFolder.all(dir)) {
         further.end(); // it belongs to the old cluster; its data stays
       }
-      Acquaintances.forget(dir);
+      PeerIncarnations.forget(dir);
       identity.endRecovery();
     } catch (IOException e) {
       throw DataDirectory.unusable(dir, e);

@@ -5,9 +5,9 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.checkpoint.CheckpointCheck;
-import io.kvorum.raft.host.NodeSettings;
-import io.kvorum.raft.log.RaftLogTail;
-import io.kvorum.raft.parts.PartsCheck;
+import io.kvorum.raft.internal.blob.BlobCheck;
+import io.kvorum.raft.internal.log.RaftLogTail;
+import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.check.StoreCheck;
@@ -103,7 +103,7 @@ public final class ReplicaCheck {
   /* All groups of the node share them. */
   private static StoreCheck.Report large(Path large, List<Path> stores) {
     try {
-      return PartsCheck.check(large, stores);
+      return BlobCheck.check(large, stores);
     } catch (IOException | InvalidArgumentException e) {
       return broken(e);
     }

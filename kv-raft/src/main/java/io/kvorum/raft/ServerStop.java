@@ -2,14 +2,14 @@
 package io.kvorum.raft;
 
 import io.kvorum.fsm.KvStateMachine;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.host.GroupSeat;
-import io.kvorum.raft.host.RaftPort;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Threads;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,24 +38,19 @@ final class ServerStop {
    */
   CompletableFuture<@Nullable Void> begin() {
     if (!begun.getAndSet(true)) {
-      Thread stopper = new Thread(this::stop, "kvorum-" + seat.server().self() + "-stop");
-      stopper.setDaemon(true);
-      stopper.start();
+      Threads.start("kvorum-" + seat.server().self() + "-stop", this::stop);
     }
     return end;
   }
 
   /** Stops a group that has failed. Called by its own threads, so another one does it. */
-  void afterFailure(GroupReplica group) {
-    Thread settler =
-        new Thread(
-            () -> {
-              group.settle();
-              var unused = begin();
-            },
-            "kvorum-" + seat.server().self() + "-failed");
-    settler.setDaemon(true);
-    settler.start();
+  void afterFailure(Replica group) {
+    Threads.start(
+        "kvorum-" + seat.server().self() + "-failed",
+        () -> {
+          group.settle();
+          var unused = begin();
+        });
   }
 
   private void stop() {
@@ -67,7 +62,7 @@ final class ServerStop {
         port.close();
       }
       while (!seat.server().hasStopped()) {
-        LockSupport.parkNanos(POLL_NANOS);
+        Threads.park(POLL_NANOS);
       }
       machine.close();
       end.complete(null);

@@ -2,14 +2,14 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.tls.AccessRule;
-import io.kvorum.raft.tls.Right;
-import io.kvorum.raft.tls.Tls;
-import io.kvorum.raft.tls.Transport;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.tls.AccessRule;
+import io.kvorum.raft.internal.tls.Right;
+import io.kvorum.raft.internal.tls.Tls;
+import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.store.ArgumentChecks;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
@@ -96,7 +96,7 @@ public final class TlsOptions {
    * has expired. A warning is logged when a fifth of its lifetime is left, 14 days at most.
    */
   public long daysUntilExpiry() {
-    return Duration.between(Instant.now(), tls.expires()).toDays();
+    return Duration.between(Ticker.SYSTEM.now(), tls.expires()).toDays();
   }
 
   /**

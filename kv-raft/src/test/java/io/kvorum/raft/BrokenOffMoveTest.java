@@ -14,9 +14,9 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.shard.PieceUnderWay;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.shard.PieceUnderWay;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -47,8 +47,8 @@ class BrokenOffMoveTest {
 
   private KvNode node;
   private ReplicatedKv kv;
-  private GroupReplica from;
-  private GroupReplica to;
+  private Replica from;
+  private Replica to;
 
   @BeforeEach
   void start() {
@@ -84,7 +84,7 @@ class BrokenOffMoveTest {
             () -> done(to, step(Step.TAKE, keys)));
     // The catalog last, so that the node does not go to work before the steps are done.
     all.subList(0, steps).forEach(Runnable::run);
-    GroupReplica first = node.groups().first();
+    Replica first = node.groups().first();
     done(first, PieceUnderWay.of(first, keys, 0, 1));
 
     Awaitility.await()
@@ -141,7 +141,7 @@ class BrokenOffMoveTest {
     return node;
   }
 
-  private static Holdings held(GroupReplica group) {
+  private static Holdings held(Replica group) {
     return StateReads.held(group.state().store()).holdings().orElseThrow();
   }
 
@@ -153,11 +153,11 @@ class BrokenOffMoveTest {
     return new Request.Received(LOST, List.of(Mutation.put(bytes(key), bytes(value))));
   }
 
-  private static void done(GroupReplica group, Request request) {
+  private static void done(Replica group, Request request) {
     assertThat(carryOut(group, request)).isInstanceOf(Outcome.Committed.class);
   }
 
-  private static Outcome carryOut(GroupReplica group, Request request) {
+  private static Outcome carryOut(Replica group, Request request) {
     return group.writes().carryOut(request, Deadline.after(BOUND)).reply().join().outcomes().get(0);
   }
 

@@ -14,8 +14,8 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.group.GroupReplica;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ class CrowdedGroupTest {
   @TempDir Path dir;
 
   private KvNode node;
-  private GroupReplica crowded;
+  private Replica crowded;
 
   @BeforeEach
   void start() {

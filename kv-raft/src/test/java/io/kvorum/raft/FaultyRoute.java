@@ -5,10 +5,10 @@ import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.peer.PeerAnswer;
-import io.kvorum.raft.peer.PeerRequest;
-import io.kvorum.raft.server.Absence;
-import io.kvorum.raft.submit.Route;
+import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.submit.LeaderRoute;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +22,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** A node's ways into the log, on which writes with a key in them meet what the test says. */
-final class FaultyRoute implements UnaryOperator<Route>, Route {
+final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
 
   /** What happens to a write. */
   enum Fault {
@@ -35,7 +35,7 @@ final class FaultyRoute implements UnaryOperator<Route>, Route {
     UNDER_WAY
   }
 
-  private volatile Route inner = this;
+  private volatile LeaderRoute inner = this;
   private volatile Fault fault = Fault.NONE;
   private final AtomicInteger times = new AtomicInteger();
   private final Queue<ByteString> underWay = new ConcurrentLinkedQueue<>();
@@ -44,7 +44,7 @@ final class FaultyRoute implements UnaryOperator<Route>, Route {
   volatile Consumer<Request.Once> beforeWrite = once -> {};
 
   @Override
-  public Route apply(Route real) {
+  public LeaderRoute apply(LeaderRoute real) {
     inner = real;
     return this;
   }

@@ -12,8 +12,8 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.group.GroupReplica;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -43,8 +43,8 @@ class LeftBehindTest {
 
   private KvNode node;
   private ReplicatedKv kv;
-  private GroupReplica decider;
-  private GroupReplica partner;
+  private Replica coordinator;
+  private Replica participant;
   private TransactionId id;
 
   @BeforeEach
@@ -56,9 +56,9 @@ class LeftBehindTest {
     }
     node.groups().route(Routes.all("a").from(M, "m"));
     kv = node.groups().sharded();
-    decider = node.groups().get("a").replica();
-    partner = node.groups().get("m").replica();
-    id = TransactionId.decidedBy(number(decider));
+    coordinator = node.groups().get("a").replica();
+    participant = node.groups().get("m").replica();
+    id = TransactionId.decidedBy(number(coordinator));
   }
 
   @AfterEach
@@ -67,74 +67,76 @@ class LeftBehindTest {
   }
 
   @Test
-  void afterThePartnerHasPrepared() {
-    preparePartner();
+  void afterTheParticipantHasPrepared() {
+    prepareParticipant();
     assertEnds(null);
   }
 
   @Test
-  void afterTheDeciderHasPrepared() {
-    prepareDecider();
+  void afterTheCoordinatorHasPrepared() {
+    prepareCoordinator();
     assertEnds(null);
   }
 
   @Test
   void afterBothHavePrepared() {
-    prepareDecider();
-    preparePartner();
+    prepareCoordinator();
+    prepareParticipant();
     assertEnds(null);
   }
 
   @Test
   void afterTheDecision() {
-    prepareDecider();
-    preparePartner();
-    assertThat(carryOut(decider, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
+    prepareCoordinator();
+    prepareParticipant();
+    assertThat(carryOut(coordinator, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
     assertThat(kv.get(M)).as("who has seen one part sees the other").isEqualTo(NEW);
     assertEnds(NEW);
   }
 
   @Test
-  void beforeTheDeciderMayForget() {
-    prepareDecider();
-    preparePartner();
-    assertThat(carryOut(decider, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
-    assertThat(carryOut(partner, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
+  void beforeTheCoordinatorMayForget() {
+    prepareCoordinator();
+    prepareParticipant();
+    assertThat(carryOut(coordinator, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
+    assertThat(carryOut(participant, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
     assertEnds(NEW);
   }
 
-  private void prepareDecider() {
+  private void prepareCoordinator() {
     assertThat(
-            carryOut(decider, new Request.Prepare(id, write(A), 10_000, List.of(number(partner)))))
+            carryOut(
+                coordinator,
+                new Request.Prepare(id, write(A), 10_000, List.of(number(participant)))))
         .isInstanceOf(Outcome.Prepared.class);
   }
 
-  private void preparePartner() {
-    assertThat(carryOut(partner, new Request.Prepare(id, write(M), 0)))
+  private void prepareParticipant() {
+    assertThat(carryOut(participant, new Request.Prepare(id, write(M), 0)))
         .isInstanceOf(Outcome.Prepared.class);
   }
 
   private void assertEnds(byte @Nullable [] value) {
     Awaitility.await()
         .atMost(BOUND)
-        .until(() -> prepared(decider) + prepared(partner) + unsettled(decider) == 0);
+        .until(() -> prepared(coordinator) + prepared(participant) + unsettled(coordinator) == 0);
     assertThat(kv.get(A)).isEqualTo(value);
     assertThat(kv.get(M)).isEqualTo(value);
     var unused = kv.withTimeout(BOUND).write(List.of(put(A), put(M)));
-    assertThat(carryOut(partner, new Request.Prepare(id, write(M), 0)))
+    assertThat(carryOut(participant, new Request.Prepare(id, write(M), 0)))
         .as("a prepare that was under way")
         .isNotInstanceOf(Outcome.Prepared.class);
   }
 
-  private static int prepared(GroupReplica group) {
+  private static int prepared(Replica group) {
     return StateReads.twoPhases(group.state().store()).prepared();
   }
 
-  private static int unsettled(GroupReplica group) {
+  private static int unsettled(Replica group) {
     return StateReads.unsettled(group.state().store(), 9).size();
   }
 
-  private static long number(GroupReplica group) {
+  private static long number(Replica group) {
     return group.server().group().getMostSignificantBits();
   }
 
@@ -147,7 +149,7 @@ class LeftBehindTest {
     return Mutation.put(key, NEW);
   }
 
-  private static Outcome carryOut(GroupReplica group, Request request) {
+  private static Outcome carryOut(Replica group, Request request) {
     return group.writes().carryOut(request, Deadline.after(BOUND)).reply().join().outcomes().get(0);
   }
 }

@@ -11,10 +11,10 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.host.NodeSettings;
-import io.kvorum.raft.shard.PieceUnderWay;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.shard.PieceUnderWay;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Nobody answers for a group that decides a transaction. */
 @Timeout(120)
 @Tag("slow")
-class LostDeciderTest {
+class LostCoordinatorTest {
 
   private static final Duration BOUND = Duration.ofSeconds(30);
   private static final byte[] FIRST = "a/1".getBytes(UTF_8);
@@ -38,8 +38,8 @@ class LostDeciderTest {
   @Test
   void theLocksOfOtherTransactionsEnd(@TempDir Path dir) {
     try (KvNode node = KvNode.open(dir)) {
-      GroupReplica a = add(node, "a");
-      GroupReplica b = add(node, "b");
+      Replica a = add(node, "a");
+      Replica b = add(node, "b");
       assertThat(carryOut(node.groups().first(), PieceUnderWay.defined(ROUTES)))
           .isInstanceOf(Outcome.Committed.class);
       prepare(a, FIRST, NodeSettings.groupId("kvorum", "lost").getMostSignificantBits());
@@ -50,26 +50,26 @@ class LostDeciderTest {
     }
   }
 
-  private static boolean isLocked(GroupReplica group, byte[] key) {
+  private static boolean isLocked(Replica group, byte[] key) {
     return StateReads.writerOf(group.state().store(), key).isPresent();
   }
 
-  /* As the partner of a decider that never hears of the transaction. */
-  private static void prepare(GroupReplica group, byte[] key, long decider) {
+  /* As the participant of a coordinator that never hears of the transaction. */
+  private static void prepare(Replica group, byte[] key, long coordinator) {
     long before = (System.currentTimeMillis() - 1000) << 16;
     TransactionRequest write =
         new TransactionRequest(before, List.of(Mutation.put(key, key)), List.of(), List.of());
-    Request prepare = new Request.Prepare(TransactionId.decidedBy(decider), write, 0);
+    Request prepare = new Request.Prepare(TransactionId.decidedBy(coordinator), write, 0);
     assertThat(carryOut(group, prepare)).isInstanceOf(Outcome.Prepared.class);
   }
 
-  private static GroupReplica add(KvNode node, String group) {
+  private static Replica add(KvNode node, String group) {
     String members = node.id() + "=" + node.members().values().iterator().next().address();
     var unused = node.groups().add(group, members).awaitLeader(BOUND);
     return node.groups().get(group).replica();
   }
 
-  private static Outcome carryOut(GroupReplica group, Request request) {
+  private static Outcome carryOut(Replica group, Request request) {
     return group.writes().carryOut(request, Deadline.after(BOUND)).reply().join().outcomes().get(0);
   }
 }

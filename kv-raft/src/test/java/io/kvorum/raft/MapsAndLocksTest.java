@@ -20,7 +20,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
-import io.kvorum.raft.watch.Watches;
+import io.kvorum.raft.internal.watch.Watches;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -14,13 +14,13 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.access.Access;
-import io.kvorum.raft.access.OwnReplica;
-import io.kvorum.raft.call.CallThreads;
-import io.kvorum.raft.call.Deadline;
-import io.kvorum.raft.call.Timer;
-import io.kvorum.raft.group.GroupReplica;
-import io.kvorum.raft.shard.Sharding;
+import io.kvorum.raft.internal.remote.GroupClient;
+import io.kvorum.raft.internal.remote.LocalGroup;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,15 +47,15 @@ class OldCatalogTest {
   @Test
   void whatTheNewGroupHasDecidedIsRead(@TempDir Path dir, @TempDir Path other) {
     try (KvNode node = KvNode.open(dir);
-        Timer timer = new Timer("late")) {
-      GroupReplica partner = add(node, "a");
-      GroupReplica decider = add(node, "d");
+        Scheduler scheduler = new Scheduler("late")) {
+      Replica participant = add(node, "a");
+      Replica coordinator = add(node, "d");
       node.groups().route(Routes.all("a"));
-      Sharding late = lateNode(node, other, timer);
+      Sharding late = lateNode(node, other, scheduler);
       try {
         assertThat(late.kv().get(A)).isNull();
         node.groups().move(KeyRange.from(Z), "d", BOUND);
-        decide(decider, partner);
+        decide(coordinator, participant);
 
         assertThat(node.groups().sharded().get(Z)).isEqualTo(NEW);
         assertThat(late.kv().get(A)).isEqualTo(NEW);
@@ -68,13 +68,13 @@ class OldCatalogTest {
   @Test
   void theOutcomeOfAWriteInTheNewGroupIsTold(@TempDir Path dir, @TempDir Path other) {
     try (KvNode node = KvNode.open(dir);
-        Timer timer = new Timer("late")) {
+        Scheduler scheduler = new Scheduler("late")) {
       var unused = add(node, "a");
       node.groups().route(Routes.all("a"));
-      Sharding late = lateNode(node, other, timer);
+      Sharding late = lateNode(node, other, scheduler);
       try {
         assertThat(late.kv().get(A)).isNull();
-        Access added = new OwnReplica(add(node, "d"));
+        GroupClient added = new LocalGroup(add(node, "d"));
         node.groups().move(KeyRange.from(Z), "d", BOUND);
         long session = commit(added, new Request.OpenSession(60_000));
         long written =
@@ -96,7 +96,7 @@ class OldCatalogTest {
 
   @Test
   void aStartedNodeHearsOfANewCatalogWithoutLooking(@TempDir Path dir, @TempDir Path other) {
-    Timer stopped = new Timer("late");
+    Scheduler stopped = new Scheduler("late");
     stopped.close();
     try (KvNode node = KvNode.open(dir)) {
       var unused = add(node, "a");
@@ -112,19 +112,19 @@ class OldCatalogTest {
     }
   }
 
-  private static long commit(Access group, Request request) {
+  private static long commit(GroupClient group, Request request) {
     Outcome outcome = group.urgently(request, Deadline.after(BOUND)).join().outcomes().get(0);
     return ((Outcome.Committed) outcome).commitTs();
   }
 
-  private static GroupReplica add(KvNode node, String group) {
+  private static Replica add(KvNode node, String group) {
     String members = node.id() + "=" + node.members().values().iterator().next().address();
     var unused = node.groups().add(group, members).awaitLeader(BOUND);
     return node.groups().get(group).replica();
   }
 
   /* Until it is started, it looks into the catalog only when it has to. */
-  private static Sharding lateNode(KvNode node, Path dir, Timer timer) {
+  private static Sharding lateNode(KvNode node, Path dir, Scheduler scheduler) {
     return new Sharding(
         node.groups().first(),
         dir,
@@ -134,20 +134,20 @@ class OldCatalogTest {
           throw new AssertionError("each group is here");
         },
         name -> number(node.groups().get(name).replica()),
-        timer,
-        new CallThreads("late", timer),
+        scheduler,
+        new CallThreads("late", scheduler),
         BOUND);
   }
 
-  /* Its node is lost before the partner hears of the decision. */
-  private static void decide(GroupReplica decider, GroupReplica partner) {
-    TransactionId id = TransactionId.decidedBy(number(decider));
-    prepare(decider, new Request.Prepare(id, write(Z), 10_000, List.of(number(partner))));
-    prepare(partner, new Request.Prepare(id, write(A), 0));
-    assertThat(carryOut(decider, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
+  /* Its node is lost before the participant hears of the decision. */
+  private static void decide(Replica coordinator, Replica participant) {
+    TransactionId id = TransactionId.decidedBy(number(coordinator));
+    prepare(coordinator, new Request.Prepare(id, write(Z), 10_000, List.of(number(participant))));
+    prepare(participant, new Request.Prepare(id, write(A), 0));
+    assertThat(carryOut(coordinator, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
   }
 
-  private static void prepare(GroupReplica group, Request.Prepare part) {
+  private static void prepare(Replica group, Request.Prepare part) {
     assertThat(carryOut(group, part)).isInstanceOf(Outcome.Prepared.class);
   }
 
@@ -156,11 +156,11 @@ class OldCatalogTest {
     return new TransactionRequest(before, List.of(Mutation.put(key, NEW)), List.of(), List.of());
   }
 
-  private static long number(GroupReplica group) {
+  private static long number(Replica group) {
     return group.server().group().getMostSignificantBits();
   }
 
-  private static Outcome carryOut(GroupReplica group, Request request) {
+  private static Outcome carryOut(Replica group, Request request) {
     return group.writes().carryOut(request, Deadline.after(BOUND)).reply().join().outcomes().get(0);
   }
 }

@@ -11,10 +11,10 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.peer.PeerAnswer;
-import io.kvorum.raft.peer.PeerRequest;
-import io.kvorum.raft.server.Absence;
-import io.kvorum.raft.submit.Route;
+import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.rules.ShortTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -55,11 +55,11 @@ final class RefusedMoveTest {
   private ReplicatedKv kv;
 
   /** The way into the log of a group. */
-  private final class Way implements Route {
+  private final class Way implements LeaderRoute {
 
-    private final Route real;
+    private final LeaderRoute real;
 
-    Way(Route real) {
+    Way(LeaderRoute real) {
       this.real = real;
     }
 

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
-import io.kvorum.raft.host.ReplicaIdentity;
+import io.kvorum.raft.internal.node.ReplicaIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

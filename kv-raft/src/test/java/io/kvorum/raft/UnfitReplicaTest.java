@@ -9,7 +9,7 @@ import io.kvorum.api.DiskFullException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointFile;
 import io.kvorum.fsm.checkpoint.Checkpointer;
-import io.kvorum.fsm.wire.Part;
+import io.kvorum.fsm.wire.Blob;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.StoreFiles;
 import java.io.ByteArrayInputStream;
@@ -181,7 +181,7 @@ final class UnfitReplicaTest {
   void damageThatNoReadMeetsIsFoundAndRepaired() throws IOException {
     byte[] value = new byte[4 << 20];
     new Random(1).nextBytes(value);
-    Path part = dir.resolve("n1/parts").resolve(Part.of(ByteBuffer.wrap(value)).sha256());
+    Path part = dir.resolve("n1/parts").resolve(Blob.of(ByteBuffer.wrap(value)).sha256());
     await().until(() -> nodes.stream().allMatch(node -> node.featureLevel() > 1));
     n(1).kv().putStream(KEY, new ByteArrayInputStream(Arrays.copyOf(value, value.length + 1)));
     await().until(() -> Files.exists(part));

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.raft.call.CallThreads;
+import io.kvorum.raft.internal.runtime.CallThreads;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

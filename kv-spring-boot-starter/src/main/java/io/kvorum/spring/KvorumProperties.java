@@ -6,7 +6,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsProperties;
-import io.kvorum.raft.host.NodeSettings;
+import io.kvorum.raft.internal.node.NodeSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

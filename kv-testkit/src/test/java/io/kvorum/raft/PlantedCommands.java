@@ -4,10 +4,10 @@ package io.kvorum.raft;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.peer.PeerAnswer;
-import io.kvorum.raft.peer.PeerRequest;
-import io.kvorum.raft.server.Absence;
-import io.kvorum.raft.submit.Route;
+import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.submit.LeaderRoute;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -43,7 +43,7 @@ public final class PlantedCommands {
     ((NodeBuilder) node).clock(() -> System.currentTimeMillis() - millis);
   }
 
-  private record Changed(Route real, UnaryOperator<Request> fault) implements Route {
+  private record Changed(LeaderRoute real, UnaryOperator<Request> fault) implements LeaderRoute {
 
     private Request change(Request request) {
       return request instanceof Request.Once once

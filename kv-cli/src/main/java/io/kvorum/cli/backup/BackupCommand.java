@@ -7,7 +7,7 @@ import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.backup.BackupParts;
+import io.kvorum.raft.internal.backup.BackupBlobs;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -60,7 +60,7 @@ public final class BackupCommand implements Callable<Integer> {
       terminal.print(line(backup, json));
       List<byte[]> lost = backup.lostKeys();
       if (!lost.isEmpty()) {
-        terminal.say("the backup " + BackupParts.lacking(lost));
+        terminal.say("the backup " + BackupBlobs.lacking(lost));
       }
     }
     return 0;

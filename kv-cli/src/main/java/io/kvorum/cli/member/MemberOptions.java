@@ -3,7 +3,7 @@ package io.kvorum.cli.member;
 
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.TlsFiles;
-import io.kvorum.raft.remote.RunningGroup;
+import io.kvorum.raft.internal.tool.RunningGroup;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Mixin;

@@ -73,7 +73,7 @@ final class Words {
     return text;
   }
 
-  /* One without a partner, as in it's, is clear only in the last word. */
+  /* One without a participant, as in it's, is clear only in the last word. */
   private String within(char quote) {
     int end = line.indexOf(quote, at + 1);
     if (end < 0 && mayHaveEscapedQuote) {

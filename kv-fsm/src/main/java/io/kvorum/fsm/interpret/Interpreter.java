@@ -286,7 +286,8 @@ public final class Interpreter {
     shared.check(transaction);
     long lifeMillis = prepare.isOfSeveral() ? validation.lifeMillis(transaction, now) : 0;
     return transactions.prepare(
-        new Request.Prepare(prepare.id(), transaction, prepare.lockMillis(), prepare.partners()),
+        new Request.Prepare(
+            prepare.id(), transaction, prepare.lockMillis(), prepare.participants()),
         lifeMillis,
         now);
   }

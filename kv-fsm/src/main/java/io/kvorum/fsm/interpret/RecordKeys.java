@@ -92,7 +92,7 @@ final class RecordKeys {
         .array();
   }
 
-  /** Stands as long as partners of the transaction may not have heard how it ended. */
+  /** Stands as long as participants of the transaction may not have heard how it ended. */
   static byte[] unsettled(TransactionId id) {
     byte[] key = transaction(id);
     key[0] = UNSETTLED;

@@ -159,7 +159,9 @@ public final class StateReads {
     return found;
   }
 
-  /** Up to so many transactions that this group decides, and whose partners may not know how. */
+  /**
+   * Up to so many transactions that this group decides, and whose participants may not know how.
+   */
   public static List<TransactionId> unsettled(CheckpointableStore store, int limit) {
     return store.scanRecords(RecordKeys.all(RecordKeys.UNSETTLED), limit).stream()
         .map(record -> RecordKeys.transactionOf(record.key()))

@@ -71,7 +71,7 @@ final class Totals {
     return uploads;
   }
 
-  /** Transactions that this group decides, and whose partners may not have heard how. */
+  /** Transactions that this group decides, and whose participants may not have heard how. */
   int unsettled() {
     return unsettled;
   }

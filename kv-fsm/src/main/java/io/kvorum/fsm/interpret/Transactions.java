@@ -55,7 +55,7 @@ final class Transactions {
    * @param lifeMillis as {@link Outcome.Prepared} says
    */
   Outcome prepare(Request.Prepare prepare, long lifeMillis, long now) {
-    if (!prepare.partners().isEmpty()) {
+    if (!prepare.participants().isEmpty()) {
       if (totals.unsettled() >= InterpreterLimits.PREPARED_TRANSACTIONS) {
         return PreparedLimit.ofUnsettled(totals.unsettled());
       }
@@ -111,7 +111,8 @@ final class Transactions {
 
   /** From now on the end of the transaction is remembered for as long as any other's. */
   Outcome settled(TransactionId id, long now) {
-    if (stateAt(id, now) instanceof TransactionState.Ended ended && !ended.partners().isEmpty()) {
+    if (stateAt(id, now) instanceof TransactionState.Ended ended
+        && !ended.participants().isEmpty()) {
       forgetUnsettled(id);
       remember(id, new TransactionState.Ended(ended.isCommitted(), ended.ts(), List.of()));
     }
@@ -157,7 +158,7 @@ final class Transactions {
       state = finish(prepared, false, prepared.expireAt());
     }
     if (state instanceof TransactionState.Ended ended
-        && ended.partners().isEmpty()
+        && ended.participants().isEmpty()
         && forgetAt(ended) <= now) {
       batch.deleteRecord(RecordKeys.transaction(id));
       return null;
@@ -172,12 +173,12 @@ final class Transactions {
       shared.giveUp(prepare.transaction());
     }
     totals.addPrepared(-1);
-    boolean isOfSeveral = !prepare.partners().isEmpty();
+    boolean isOfSeveral = !prepare.participants().isEmpty();
     if (isOfSeveral && !commits) {
       forgetUnsettled(prepare.id());
     }
     TransactionState.Ended end =
-        new TransactionState.Ended(commits, ts, commits ? prepare.partners() : List.of());
+        new TransactionState.Ended(commits, ts, commits ? prepare.participants() : List.of());
     remember(prepare.id(), end);
     return end;
   }
@@ -188,12 +189,12 @@ final class Transactions {
   }
 
   /*
-   * One that is committed is remembered until its partners know that, however long it takes. A partner
+   * One that is committed is remembered until its participants know that, however long it takes. A participant
    * that finds nothing knows that it was aborted.
    */
   private void remember(TransactionId id, TransactionState.Ended end) {
     put(id, end);
-    if (end.partners().isEmpty()) {
+    if (end.participants().isEmpty()) {
       due.add(forgetAt(end), RecordKeys.transaction(id));
     }
   }

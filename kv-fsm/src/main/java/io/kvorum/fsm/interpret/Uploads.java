@@ -6,8 +6,8 @@ import io.kvorum.api.LargeReference;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.Outcome;
-import io.kvorum.fsm.wire.Part;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.UploadState;
 import java.util.Arrays;
@@ -73,11 +73,11 @@ final class Uploads {
   }
 
   /** Adds references to bytes that are kept beside the log; none to begin, or to prolong it. */
-  Outcome addParts(long upload, long first, List<Part> parts, long idleMillis, long now) {
+  Outcome addParts(long upload, long first, List<Blob> parts, long idleMillis, long now) {
     checkIdle(idleMillis);
-    List<byte[]> references = parts.stream().map(Part::encode).toList();
+    List<byte[]> references = parts.stream().map(Blob::encode).toList();
     return add(
-        upload, new Added(UploadKeys.PARTS, first, references, Part::lengthOf), idleMillis, now);
+        upload, new Added(UploadKeys.PARTS, first, references, Blob::lengthOf), idleMillis, now);
   }
 
   private static void checkIdle(long idleMillis) {

@@ -58,11 +58,11 @@
  *
  * <p><b>Several groups.</b> A transaction may have parts in several groups, each with a log of its
  * own. The group in its id decides: its {@code Commit} or {@code Abort} is the end of the whole
- * transaction, and the other groups, the partners, do the same afterwards. The {@code Prepare} of
- * the deciding group names the partners. Its commit is then remembered without a limit in time,
- * until {@code Settled} says that all of them have heard of it; a partner may be away for longer
- * than anything else is remembered. An abort is not: a partner that finds no trace of a transaction
- * has it aborted.
+ * transaction, and the other groups, the participants, do the same afterwards. The {@code Prepare}
+ * of the deciding group names the participants. Its commit is then remembered without a limit in
+ * time, until {@code Settled} says that all of them have heard of it; a participant may be away for
+ * longer than anything else is remembered. An abort is not: a participant that finds no trace of a
+ * transaction has it aborted.
  *
  * <p>What was read may expire after the {@code Prepare}. So each group tells for how long, at
  * least, it will not; {@code Decide} is a {@code Commit} in the deciding group before a time, and

@@ -139,11 +139,11 @@ public final class Commands {
    *
    * @throws MalformedCommandException if it is no command
    */
-  public static List<Part> parts(ByteString bytes) {
-    List<Part> parts = new ArrayList<>();
+  public static List<Blob> parts(ByteString bytes) {
+    List<Blob> parts = new ArrayList<>();
     for (RequestProto request : parse(bytes).getRequestsList()) {
       for (ByteString part : request.getUploadParts().getPartsList()) {
-        parts.add(Part.decode(part.toByteArray()));
+        parts.add(Blob.decode(part.toByteArray()));
       }
     }
     return parts;

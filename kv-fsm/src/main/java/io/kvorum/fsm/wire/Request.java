@@ -125,15 +125,16 @@ public sealed interface Request {
    *
    * @param lockMillis time made by the log after which the transaction is aborted; 0: never, for a
    *     transaction that is decided in another group
-   * @param partners of a transaction that this group decides, the {@link TransactionId#decidedBy}
-   *     of the other groups that it has parts in: its end is remembered until {@link Settled}
+   * @param participants of a transaction that this group decides, the {@link
+   *     TransactionId#decidedBy} of the other groups that it has parts in: its end is remembered
+   *     until {@link Settled}
    */
   record Prepare(
-      TransactionId id, TransactionRequest transaction, long lockMillis, List<Long> partners)
+      TransactionId id, TransactionRequest transaction, long lockMillis, List<Long> participants)
       implements Request {
 
     public Prepare {
-      partners = List.copyOf(partners);
+      participants = List.copyOf(participants);
     }
 
     /** One of this group alone, or one that another group decides. */
@@ -148,7 +149,7 @@ public sealed interface Request {
 
     /** Whether the transaction has parts in other groups. */
     public boolean isOfSeveral() {
-      return lockMillis == 0 || !partners.isEmpty();
+      return lockMillis == 0 || !participants.isEmpty();
     }
   }
 
@@ -172,7 +173,7 @@ public sealed interface Request {
   /** Give up a transaction, prepared or not; a {@link Prepare} that comes later is refused. */
   record Abort(TransactionId id) implements Request {}
 
-  /** All partners of a transaction that this group has decided have heard how it ended. */
+  /** All participants of a transaction that this group has decided have heard how it ended. */
   record Settled(TransactionId id) implements Request {
 
     @Override
@@ -371,7 +372,7 @@ public sealed interface Request {
    * @param parts which a majority of the voters holds
    * @param idleMillis time made by the log without progress after which it is given up
    */
-  record UploadParts(long upload, long first, List<Part> parts, long idleMillis)
+  record UploadParts(long upload, long first, List<Blob> parts, long idleMillis)
       implements Request {
 
     public UploadParts {

@@ -174,9 +174,9 @@ final class RequestDecoder {
 
   private static Request toParts(UploadPartsProto upload) {
     checkKnown(upload, "upload");
-    List<Part> parts = new ArrayList<>(upload.getPartsCount());
+    List<Blob> parts = new ArrayList<>(upload.getPartsCount());
     for (ByteString part : upload.getPartsList()) {
-      parts.add(Part.decode(part.toByteArray()));
+      parts.add(Blob.decode(part.toByteArray()));
     }
     return new Request.UploadParts(
         upload.getUpload(), upload.getFirst(), parts, upload.getIdleMillis());
@@ -222,7 +222,7 @@ final class RequestDecoder {
         toId(prepare.getId()),
         toTransaction(prepare.getTransaction()),
         prepare.getLockMillis(),
-        prepare.getPartnersList());
+        prepare.getParticipantsList());
   }
 
   static TransactionId toId(TransactionIdProto id) {

@@ -119,7 +119,7 @@ final class RequestEncoder {
               .setUpload(upload.upload())
               .setFirst(upload.first())
               .setIdleMillis(upload.idleMillis());
-      for (Part part : upload.parts()) {
+      for (Blob part : upload.parts()) {
         parts.addParts(UnsafeByteOperations.unsafeWrap(part.encode()));
       }
       proto.setUploadParts(parts);
@@ -189,7 +189,7 @@ final class RequestEncoder {
         .setId(toProto(prepare.id()))
         .setTransaction(toProto(prepare.transaction()))
         .setLockMillis(prepare.lockMillis())
-        .addAllPartners(prepare.partners())
+        .addAllParticipants(prepare.participants())
         .build();
   }
 

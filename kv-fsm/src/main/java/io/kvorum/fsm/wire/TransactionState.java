@@ -28,13 +28,13 @@ public sealed interface TransactionState {
    * It has ended.
    *
    * @param ts when, and if it is committed, from when on its writes are visible
-   * @param partners the other groups that may not have heard of it yet, see {@link
-   *     Request.Prepare#partners}
+   * @param participants the other groups that may not have heard of it yet, see {@link
+   *     Request.Prepare#participants}
    */
-  record Ended(boolean isCommitted, long ts, List<Long> partners) implements TransactionState {
+  record Ended(boolean isCommitted, long ts, List<Long> participants) implements TransactionState {
 
     public Ended {
-      partners = List.copyOf(partners);
+      participants = List.copyOf(participants);
     }
   }
 
@@ -49,7 +49,7 @@ public sealed interface TransactionState {
               .setLifeMillis(prepared.lifeMillis())
               .setPrepare(RequestEncoder.toProto(prepared.prepare())));
     } else if (state instanceof Ended ended) {
-      proto.addAllPartners(ended.partners());
+      proto.addAllParticipants(ended.participants());
       if (ended.isCommitted()) {
         proto.setCommittedTs(ended.ts());
       } else {
@@ -81,8 +81,8 @@ public sealed interface TransactionState {
             prepared.getLifeMillis(),
             RequestDecoder.toPrepare(prepared.getPrepare()));
       }
-      case COMMITTED_TS -> new Ended(true, proto.getCommittedTs(), proto.getPartnersList());
-      case ABORTED_TS -> new Ended(false, proto.getAbortedTs(), proto.getPartnersList());
+      case COMMITTED_TS -> new Ended(true, proto.getCommittedTs(), proto.getParticipantsList());
+      case ABORTED_TS -> new Ended(false, proto.getAbortedTs(), proto.getParticipantsList());
       case STATE_NOT_SET -> throw new MalformedCommandException("an empty transaction", null);
     };
   }

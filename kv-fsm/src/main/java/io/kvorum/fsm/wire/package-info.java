@@ -12,7 +12,7 @@
  *   body         = Write { mutation..., update... }         all at one commit timestamp
  *                | DeletePrefix { prefix, exclude_prefix? }
  *                | OnePhase { transaction }
- *                | Prepare { id, transaction, lock_millis, partner... }
+ *                | Prepare { id, transaction, lock_millis, participant... }
  *                                                           0: until committed or aborted
  *                | Commit { id } | Abort { id }
  *                | OpenSession { millis } | KeepAlive { session } | CloseSession { session }
@@ -98,7 +98,7 @@
  * <ul>
  *   <li>1, of the release 0.1.
  *   <li>2 adds RaiseLevel, values whose time to live begins with their commit, transactions over
- *       several groups (partners, Settled and Decide), Routes, what hands ranges over, and
+ *       several groups (participants, Settled and Decide), Routes, what hands ranges over, and
  *       UploadParts. Of the release 0.2.
  *   <li>3 adds BeginHistory, Lease, updates and assumed writes.
  * </ul>

@@ -9,8 +9,8 @@ import io.kvorum.api.LargeReference;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.StoreKind;
+import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.LargeCopy;
-import io.kvorum.fsm.wire.Part;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.fsm.wire.TransactionId;
@@ -132,7 +132,7 @@ final class InterpreterGoldenTest {
           t.showUploads();
           t.say("bytes beside the log: the store refers to them, and the rest is the same");
           long upload = 20 * SECOND;
-          Part part = Part.of(ByteBuffer.wrap(bytes("beside")));
+          Blob part = Blob.of(ByteBuffer.wrap(bytes("beside")));
           t.play(upload, new Request.UploadParts(0, 0, List.of(), 10_000));
           t.play(upload, new Request.UploadParts(upload, 0, List.of(part, part), 10_000));
           t.showUploads();
@@ -379,7 +379,7 @@ final class InterpreterGoldenTest {
         kind,
         "groups.txt",
         t -> {
-          t.say("the group that decides remembers the end until its partners know it");
+          t.say("the group that decides remembers the end until its participants know it");
           t.play(0, new Request.Prepare(T1, tx(0, "a=1").done(), 5_000, List.of(7L)));
           t.play(10 * SECOND, new Request.Commit(T1));
           t.play(0, new Request.Prepare(T2, tx(10 * SECOND, "a=2").done(), 0, List.of(7L)));
@@ -411,7 +411,7 @@ final class InterpreterGoldenTest {
               0,
               new Request.Prepare(
                   T3, tx(12 * SECOND, "new=1").read("free").done(), 9_000, List.of(7L)));
-          t.say("the decider commits before a time, or not at all");
+          t.say("the coordinator commits before a time, or not at all");
           t.play(
               13 * SECOND,
               new Request.Decide(T3, 13 * SECOND),

@@ -7,10 +7,10 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
+import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.Outcome;
-import io.kvorum.fsm.wire.Part;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -58,7 +58,7 @@ final class PlainModel {
     byte[] bytes() {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       chunks.forEach(
-          chunk -> bytes.writeBytes(hasParts ? UploadInvariants.bytes(Part.decode(chunk)) : chunk));
+          chunk -> bytes.writeBytes(hasParts ? UploadInvariants.bytes(Blob.decode(chunk)) : chunk));
       return bytes.toByteArray();
     }
 
@@ -257,7 +257,7 @@ final class PlainModel {
           ? new Outcome.Invalid("")
           : upload(upload, false, now);
     } else if (request instanceof Request.UploadParts parts) {
-      List<byte[]> references = parts.parts().stream().map(Part::encode).toList();
+      List<byte[]> references = parts.parts().stream().map(Blob::encode).toList();
       return upload(
           new Request.Upload(parts.upload(), parts.first(), references, parts.idleMillis()),
           true,
@@ -682,7 +682,7 @@ final class PlainModel {
     }
     long lifeMillis = prepare.isOfSeveral() ? lifeMillis(resolved, now) : 0;
     Request.Prepare kept =
-        new Request.Prepare(prepare.id(), resolved, prepare.lockMillis(), prepare.partners());
+        new Request.Prepare(prepare.id(), resolved, prepare.lockMillis(), prepare.participants());
     prepared.put(prepare.id(), new Pending(now, expireAt, lifeMillis, kept));
     last = now;
     return new Outcome.Prepared(now, lifeMillis);
@@ -715,7 +715,7 @@ final class PlainModel {
     finished.put(
         id,
         new Finished(
-            commit, now, !commit || pending == null || pending.prepare.partners().isEmpty()));
+            commit, now, !commit || pending == null || pending.prepare.participants().isEmpty()));
     last = now;
     return commit && pending != null
         ? commit(pending.prepare.transaction(), now)

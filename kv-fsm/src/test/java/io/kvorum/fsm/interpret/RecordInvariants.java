@@ -45,7 +45,7 @@ final class RecordInvariants {
       byte[] key = HEX.parseHex(record.getKey());
       if (key[0] == RecordKeys.TRANSACTION) {
         TransactionState state = TransactionState.decode(record.getValue());
-        if (!partners(state).isEmpty()) {
+        if (!participants(state).isEmpty()) {
           unsettled.add(HEX.formatHex(RecordKeys.unsettled(RecordKeys.transactionOf(key))));
         }
         if (state instanceof TransactionState.Prepared pending) {
@@ -137,10 +137,10 @@ final class RecordInvariants {
     return text.toString();
   }
 
-  private static List<Long> partners(TransactionState state) {
+  private static List<Long> participants(TransactionState state) {
     return state instanceof TransactionState.Prepared prepared
-        ? prepared.prepare().partners()
-        : ((TransactionState.Ended) state).partners();
+        ? prepared.prepare().participants()
+        : ((TransactionState.Ended) state).participants();
   }
 
   /** Locks stand exactly where prepared transactions have put them: none is stranded. */

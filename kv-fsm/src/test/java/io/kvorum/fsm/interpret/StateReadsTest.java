@@ -83,7 +83,7 @@ final class StateReadsTest {
     }
   }
 
-  /** A partner may be away for longer than anything else is remembered. */
+  /** A participant may be away for longer than anything else is remembered. */
   @ParameterizedTest
   @EnumSource
   void theEndOfATransactionOverGroupsIsKnownUntilItIsSettled(StoreKind kind) {

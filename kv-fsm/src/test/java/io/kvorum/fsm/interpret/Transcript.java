@@ -136,7 +136,7 @@ final class Transcript {
           + text(prepare.transaction())
           + " locks "
           + prepare.lockMillis()
-          + (prepare.partners().isEmpty() ? "" : " partners " + prepare.partners());
+          + (prepare.participants().isEmpty() ? "" : " participants " + prepare.participants());
     } else if (request instanceof Request.Routes routes) {
       return "routes " + shown(routes.content()) + " after version " + routes.replaced();
     } else if (request instanceof Request.FinishUpload finish) {

@@ -29,7 +29,7 @@ final class UpdateUniverse {
       return new Request.OnePhase(vary(one.transaction()));
     } else if (request instanceof Request.Prepare two && random.nextInt(3) == 0) {
       return new Request.Prepare(
-          two.id(), vary(two.transaction()), two.lockMillis(), two.partners());
+          two.id(), vary(two.transaction()), two.lockMillis(), two.participants());
     }
     return request;
   }

@@ -8,8 +8,8 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.RecordCursor;
+import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.LargeCopy;
-import io.kvorum.fsm.wire.Part;
 import io.kvorum.fsm.wire.TransactionState;
 import io.kvorum.fsm.wire.UploadState;
 import java.io.ByteArrayOutputStream;
@@ -37,14 +37,14 @@ final class UploadInvariants {
     boolean hasParts = store.getRecord(UploadKeys.PARTS.upload(large.id())) != null;
     try (RecordCursor records =
         hasParts
-            ? PartReads.openUpload(store, large.id())
+            ? BlobReads.openUpload(store, large.id())
             : StateReads.openUpload(store, large.id())) {
       assertThat(records.next()).isTrue();
       UploadState state = UploadState.decode(records.value());
       assertThat(state.isFinished()).isTrue();
       int checksum = 0;
       while (records.next()) {
-        bytes.writeBytes(hasParts ? bytes(Part.decode(records.value())) : records.value());
+        bytes.writeBytes(hasParts ? bytes(Blob.decode(records.value())) : records.value());
         checksum = UploadChecksum.next(checksum, records.value());
       }
       assertThat(checksum).isEqualTo(state.checksum());
@@ -54,7 +54,7 @@ final class UploadInvariants {
   }
 
   /** Stand-ins for the bytes of a part that is shorter than its hash. */
-  static byte[] bytes(Part part) {
+  static byte[] bytes(Blob part) {
     return Arrays.copyOf(part.encode(), part.length());
   }
 
@@ -113,7 +113,7 @@ final class UploadInvariants {
               before.idleMillis(),
               before.expireAt(),
               before.chunks() + 1,
-              before.length() + (hasParts ? Part.lengthOf(record.value()) : record.value().length),
+              before.length() + (hasParts ? Blob.lengthOf(record.value()) : record.value().length),
               UploadChecksum.next(before.checksum(), record.value())));
     }
     assertThat(found).isEqualTo(uploads);

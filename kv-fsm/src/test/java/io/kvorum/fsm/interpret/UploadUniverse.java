@@ -3,9 +3,9 @@ package io.kvorum.fsm.interpret;
 
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.Mutation;
+import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.fsm.wire.Outcome;
-import io.kvorum.fsm.wire.Part;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
@@ -113,7 +113,7 @@ final class UploadUniverse {
   private Request add(boolean hasParts, long upload, long first, List<byte[]> chunks) {
     return hasParts
         ? new Request.UploadParts(
-            upload, first, chunks.stream().map(Part::decode).toList(), millis())
+            upload, first, chunks.stream().map(Blob::decode).toList(), millis())
         : new Request.Upload(upload, first, chunks, millis());
   }
 
@@ -121,7 +121,7 @@ final class UploadUniverse {
     long length = 0;
     int checksum = 0;
     for (byte[] chunk : sent.chunks) {
-      length += sent.hasParts ? Part.lengthOf(chunk) : chunk.length;
+      length += sent.hasParts ? Blob.lengthOf(chunk) : chunk.length;
       checksum = UploadChecksum.next(checksum, chunk);
     }
     int wrong = random.nextInt(30);
@@ -140,7 +140,7 @@ final class UploadUniverse {
     if (hasParts) {
       return chunks(false).stream()
           .filter(chunk -> chunk.length > 0)
-          .map(chunk -> Part.of(ByteBuffer.wrap(chunk)).encode())
+          .map(chunk -> Blob.of(ByteBuffer.wrap(chunk)).encode())
           .toList();
     }
     List<byte[]> chunks = new ArrayList<>();
@@ -176,7 +176,7 @@ final class UploadUniverse {
         versions.add(new Version(copy.key(), copy.value(), committed.commitTs()));
       }
     } else if (inner instanceof Request.UploadParts parts) {
-      List<byte[]> references = parts.parts().stream().map(Part::encode).toList();
+      List<byte[]> references = parts.parts().stream().map(Blob::encode).toList();
       learn(
           new Request.Upload(parts.upload(), parts.first(), references, parts.idleMillis()),
           true,

@@ -124,7 +124,7 @@ final class CommandsTest {
 
   @Test
   void referencesToPartsNeedTheLevelThatTheyCameWith() {
-    Part part = Part.of(ByteBuffer.wrap(KEY));
+    Blob part = Blob.of(ByteBuffer.wrap(KEY));
     Request request = new Request.UploadParts(7, 3, List.of(part, part), 5_000);
     Command command = Commands.decode(Commands.of(request));
     assertThat(command.requests()).containsExactly(request);

@@ -2,7 +2,8 @@
 package io.kvorum.raft.backup;
 
 import io.kvorum.api.Commit;
-import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.internal.backup.BackupNote;
+import io.kvorum.raft.internal.backup.CommitTimes;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -17,7 +18,7 @@ public record Backup(Path path, Commit last) {
 
   /** The time of the last commit in it, by the clock of the group. */
   public Instant time() {
-    return time(last.timestamp());
+    return CommitTimes.time(last.timestamp());
   }
 
   /**
@@ -28,13 +29,5 @@ public record Backup(Path path, Commit last) {
    */
   public List<byte[]> lostKeys() {
     return BackupNote.read(path).lostKeys();
-  }
-
-  static String describe(long commitTs) {
-    return time(commitTs) + " (commit " + commitTs + ")";
-  }
-
-  static Instant time(long commitTs) {
-    return Instant.ofEpochMilli(LogTime.millisOf(commitTs));
   }
 }

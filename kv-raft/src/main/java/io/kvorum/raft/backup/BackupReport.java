@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.backup;
 
+import io.kvorum.raft.internal.backup.CommitTimes;
 import io.kvorum.store.check.StoreCheck;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -16,7 +17,13 @@ public final class BackupReport {
   private final List<Span> spans;
   private final List<String> warnings;
 
-  BackupReport(Map<Path, StoreCheck.Report> results, List<Span> spans, List<String> warnings) {
+  /**
+   * Only Kvorum makes reports.
+   *
+   * @hidden
+   */
+  public BackupReport(
+      Map<Path, StoreCheck.Report> results, List<Span> spans, List<String> warnings) {
     this.results = Collections.unmodifiableMap(new LinkedHashMap<>(results));
     this.spans = List.copyOf(spans);
     this.warnings = List.copyOf(warnings);
@@ -55,17 +62,18 @@ public final class BackupReport {
 
     /** The time of the first commit, by the clock of the group. */
     public Instant from() {
-      return Backup.time(first);
+      return CommitTimes.time(first);
     }
 
     /** The time of the last commit. */
     public Instant to() {
-      return Backup.time(last);
+      return CommitTimes.time(last);
     }
 
     @Override
     public String toString() {
-      return Backup.describe(first) + (first == last ? "" : " to " + Backup.describe(last));
+      return CommitTimes.describe(first)
+          + (first == last ? "" : " to " + CommitTimes.describe(last));
     }
   }
 }

@@ -1,31 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.backup;
 
-import io.kvorum.api.Cancellation;
-import io.kvorum.api.Commit;
-import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.checkpoint.HeldCheckpoint;
-import io.kvorum.raft.parts.PartReaders;
-import io.kvorum.store.DirectoryLock;
-import io.kvorum.store.DurableFiles;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies every commit into a folder of backups, about a second after this replica has applied it.
@@ -36,313 +14,25 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe.
  */
-public final class ContinuousBackup implements AutoCloseable {
+public abstract class ContinuousBackup implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ContinuousBackup.class);
-
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration HUNG = Duration.ofMinutes(10);
-  private static final long ROUND_MILLIS = 500;
-  private static final long AGAIN_MILLIS = 5_000;
-
-  private final String replica;
-  private final BackupSource source;
-  private final Path folder;
-  private final RegularBackups regular;
-  private final Progress progress;
-  private final Consumer<Instant> whenKept;
-  private final Consumer<ContinuousBackup> whenClosed;
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread thread;
-
-  private volatile LogPosition reached = LogPosition.NONE;
-  private volatile @Nullable KvException problem;
-  private volatile boolean isAbandoned;
-
-  // Of the thread.
-  private @Nullable DirectoryLock lock;
-  private @Nullable KeptLog log;
-  private @Nullable HeldCheckpoint held;
-
-  ContinuousBackup(
-      String replica,
-      BackupSource source,
-      Path folder,
-      Duration every,
-      Consumer<Instant> whenKept,
-      Consumer<ContinuousBackup> whenClosed) {
-    this.replica = replica;
-    this.source = source;
-    this.folder = folder;
-    this.regular = new RegularBackups(replica, source, folder, every, this::isBrokenOff);
-    this.progress = new Progress(folder);
-    this.whenKept = whenKept;
-    this.whenClosed = whenClosed;
-    this.thread = new Thread(this::run, "kvorum-" + replica + "-backup");
-    this.thread.setDaemon(true);
-  }
-
-  void start() {
-    thread.start();
-  }
+  /**
+   * Only Kvorum extends this class.
+   *
+   * @hidden
+   */
+  protected ContinuousBackup() {}
 
   /**
    * The last entry of the log that is durable in the folder; {@code NONE} if its files were lost.
    */
-  public LogPosition reached() {
-    return reached;
-  }
+  public abstract LogPosition reached();
 
   /**
    * The reason why no commits are copied at the moment, or else why the last backup of everything
    * has failed. A disk that hangs for 15 seconds counts. Empty while all is well.
    */
-  public Optional<KvException> problem() {
-    return Optional.ofNullable(problem)
-        .or(progress::stall)
-        .or(regular::problem)
-        .or(regular.progress()::stall);
-  }
-
-  /** A reason to stop waiting for commits to be kept. */
-  Optional<KvException> commitsFailure() {
-    return Optional.ofNullable(problem).or(() -> progress.stall(HUNG));
-  }
-
-  /** A reason to stop waiting for the backup of everything that is due. */
-  Optional<KvException> backupFailure() {
-    return commitsFailure().or(regular::problem).or(() -> regular.progress().stall(HUNG));
-  }
-
-  /** Whether a backup of everything should be there by now, and is still missing. */
-  boolean isBackupDue() {
-    return regular.isDue();
-  }
-
-  boolean isClosed() {
-    return closing.getCount() == 0;
-  }
-
-  /* Of a copy of everything: it may take longer than whoever closes this can wait. */
-  private boolean isBrokenOff() {
-    return isClosed() || source.closing().isCancelled();
-  }
-
-  private void run() {
-    while (closing.getCount() > 0) {
-      long pause = ROUND_MILLIS;
-      try {
-        follow();
-        if (problem != null) {
-          LOG.info("{}: commits are kept in {} again", replica, folder);
-          problem = null;
-        }
-      } catch (IOException | RuntimeException e) {
-        if (!isClosed()) {
-          tell(e);
-        }
-        letGo();
-        pause = AGAIN_MILLIS;
-      }
-      progress.pause();
-      rest(pause);
-    }
-    try {
-      if (log != null) {
-        follow(); // what was applied before the close
-      }
-    } catch (IOException | RuntimeException e) {
-      tell(e);
-    }
-    regular.breakOff();
-    letGo();
-    progress.pause();
-  }
-
-  private void follow() throws IOException {
-    KeptLog current = open();
-    Instant now = Instant.now();
-    boolean isCurrent = source.isReady();
-    Commit applied = source.applied();
-    while (current.last().index() < applied.position().index()) {
-      progress.step();
-      LogReplay.Entry entry = source.entry(current.last().index() + 1);
-      if (entry == null || !isKept(entry, current)) {
-        LOG.warn(
-            "{}: the entry after {}, or its large value, is gone before it was kept in {}: a new"
-                + " backup of everything begins",
-            replica,
-            current.last(),
-            folder);
-        current = beginAnew();
-      }
-    }
-    checkInPlace(current);
-    if (current.last().index() == applied.position().index()) {
-      current.commit(applied.timestamp(), HistoryName.of(source.lineage()));
-    }
-    Commit end = current.run().end();
-    whenKept.accept(isCurrent ? now : Backup.time(end.timestamp()));
-    reached = end.position();
-    HeldCheckpoint behind = held;
-    if (behind != null) {
-      behind.reached(end.position().index());
-    }
-    if (!isClosed()) {
-      regular.follow();
-    }
-  }
-
-  private boolean isKept(LogReplay.Entry entry, KeptLog current) throws IOException {
-    try {
-      return current.add(entry, source::open, stepping(() -> isAbandoned));
-    } catch (UnavailableException e) {
-      return false; // the part may be one that the store no longer refers to
-    }
-  }
-
-  private Cancellation stepping(Cancellation cancel) {
-    return () -> {
-      progress.step();
-      return cancel.isCancelled();
-    };
-  }
-
-  private void checkInPlace(KeptLog current) throws IOException {
-    if (!current.isInPlace()) {
-      reached = LogPosition.NONE;
-      throw new IOException("its files were deleted, cut or replaced");
-    }
-  }
-
-  /* When backups come or files go, the folder is judged again: it may have a new owner. */
-  private KeptLog open() throws IOException {
-    progress.step();
-    KeptLog current = log;
-    if (current != null) {
-      checkInPlace(current);
-      if (!current.hasOtherBackups()) {
-        Optional<Path> lost = current.lostFile();
-        if (lost.isEmpty()) {
-          return current;
-        }
-        LOG.warn("{}: {} was deleted, and the kept commits need it", replica, lost.get());
-        reached = LogPosition.NONE;
-      }
-      closeLog();
-    }
-    if (lock == null) {
-      DurableFiles.create(LogFile.directory(folder));
-      lock = DirectoryLock.take(LogFile.directory(folder));
-    }
-    if (held == null) {
-      held = source.hold(); // before it looks how far the log reaches
-    }
-    return begin();
-  }
-
-  /* Where the files end, if the log goes on there; else with a backup of everything. */
-  private KeptLog begin() throws IOException {
-    RestorePlan plan = new RestorePlan(folder);
-    FolderOwner.checkHistory(plan, source.lineage(), source.applied());
-    Optional<KeptLog.Tip> tip = KeptLog.tip(plan, stepping(() -> isAbandoned));
-    if (tip.isPresent() && goesOnAt(tip.get())) {
-      regular.found(ageOfNewest(plan));
-      KeptLog resumed = KeptLog.resume(plan, tip.get());
-      log = resumed;
-      return resumed;
-    }
-    LogPosition applied = source.applied().position();
-    if (Stream.concat(
-            tip.stream().map(found -> found.end().last()),
-            plan.runs().stream().map(run -> run.end().position()))
-        .anyMatch(end -> Positions.isBehind(applied, end))) {
-      throw new UnavailableException(
-          "replica " + replica + " has not caught up with the commits in " + folder + " yet", null);
-    }
-    return beginAnew();
-  }
-
-  /* Positions alone do not prove one log: a group without an id, or a copied one, has the same. */
-  private boolean goesOnAt(KeptLog.Tip tip) throws IOException {
-    if (tip.lastCommand().isPresent()) {
-      LogReplay.Entry kept = tip.lastCommand().get();
-      if (source.holds(kept.position()) && !kept.equals(source.entry(kept.position().index()))) {
-        return false;
-      }
-    }
-    return source.holds(tip.end().last());
-  }
-
-  /* A replica that starts again more often than that still gets its backups. */
-  private static long ageOfNewest(RestorePlan plan) throws IOException {
-    List<BackupNote> backups = plan.backups();
-    Path newest = backups.get(backups.size() - 1).path();
-    long millis = System.currentTimeMillis() - Files.getLastModifiedTime(newest).toMillis();
-    return TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis));
-  }
-
-  private KeptLog beginAnew() throws IOException {
-    closeLog();
-    regular.breakOff();
-    HeldCheckpoint before = held;
-    try (PartReaders.Reader reader = source.read()) { // before: what it refers to stays
-      progress.pause();
-      held = source.checkpoint();
-      progress.step();
-      if (before != null) {
-        before.close();
-      }
-      // Held once more: the first hold stays, for the log behind it.
-      Backup backup = Backups.write(source.newest(), folder, stepping(this::isBrokenOff));
-      regular.found(0);
-      KeptLog begun = KeptLog.begin(folder, BackupNote.read(backup.path()));
-      log = begun;
-      return begun;
-    }
-  }
-
-  private void closeLog() throws IOException {
-    try (KeptLog open = log) {
-      log = null;
-    }
-  }
-
-  private void tell(Exception e) {
-    if (problem == null) {
-      LOG.warn("{}: commits are not kept in {}: {}", replica, folder, DiskError.reason(e));
-    }
-    problem =
-        e instanceof KvException known
-            ? known
-            : new KvException("commits are not kept in " + folder + ": " + DiskError.reason(e), e);
-  }
-
-  private void letGo() {
-    try (DirectoryLock folderLock = lock;
-        KeptLog writer = log;
-        HeldCheckpoint checkpoint = held) {
-      // Closed in turn.
-    } catch (IOException | RuntimeException e) {
-      LOG.debug("{}: closing {}", replica, folder, e);
-    }
-    lock = null;
-    log = null;
-    held = null;
-  }
-
-  private void rest(long millis) {
-    try {
-      boolean unused = closing.await(millis, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts this thread", e);
-    }
-  }
-
-  /** Has it end soon; {@link #close} waits for it. */
-  void stop() {
-    closing.countDown();
-  }
+  public abstract Optional<KvException> problem();
 
   /**
    * Copies the commits that this replica has applied by now, and ends. A backup of everything that
@@ -350,14 +40,5 @@ public final class ContinuousBackup implements AutoCloseable {
    * Idempotent.
    */
   @Override
-  public void close() {
-    stop();
-    try {
-      thread.join(CLOSE_TIMEOUT.toMillis());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    isAbandoned = true;
-    whenClosed.accept(this);
-  }
+  public abstract void close();
 }

@@ -15,8 +15,8 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.backup.Restore;
-import io.kvorum.raft.parts.PartStore;
+import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -100,7 +100,7 @@ class EarlierBackupTest {
     Path dir = Files.createTempDirectory(folder, "store");
     try (CheckpointableStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
       Commit last =
-          Restore.fill(store, PartStore.open(source.resolveSibling("parts")), source, upTo);
+          Restore.fill(store, BlobStore.open(source.resolveSibling("parts")), source, upTo);
       assertThat(store.existsAt(LARGE, last.timestamp())).isTrue();
       byte[] value = store.getAt(NUMBER, last.timestamp());
       assertThat(value).isNotNull();

@@ -12,8 +12,8 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.backup.Restore;
-import io.kvorum.raft.parts.PartStore;
+import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -57,7 +57,7 @@ final class Folders {
     Path dir = Files.createTempDirectory(source.getParent(), "restored");
     try (CheckpointableStore store =
         RocksMvccStore.open(dir.resolve("store"), StoreOptions.defaults())) {
-      Commit last = Restore.fill(store, PartStore.open(dir.resolve("parts")), source, upTo);
+      Commit last = Restore.fill(store, BlobStore.open(dir.resolve("parts")), source, upTo);
       byte[] value = store.getAt(KEY, last.timestamp());
       return value == null ? "" : new String(value, UTF_8);
     }

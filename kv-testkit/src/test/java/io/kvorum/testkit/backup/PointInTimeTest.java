@@ -19,8 +19,8 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.backup.Restore;
-import io.kvorum.raft.parts.PartStore;
+import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.Seeds;
@@ -152,7 +152,7 @@ class PointInTimeTest {
     Path dir = folder.resolve("restored" + number);
     try (CheckpointableStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
       Commit last =
-          Restore.fill(store, PartStore.open(backups.resolveSibling("parts")), backups, moment);
+          Restore.fill(store, BlobStore.open(backups.resolveSibling("parts")), backups, moment);
       assertThat(last.timestamp()).isLessThanOrEqualTo(moment);
       Map<String, String> found = new TreeMap<>();
       for (KeyValue entry : store.scanAt(KeyRange.all(), 1_000, last.timestamp())) {

@@ -101,7 +101,8 @@ class ReplicaAwayTest {
   @Test
   void theLogSaysOnceWhoIsMissingAndWhenItIsOver() throws Exception {
     ListAppender<ILoggingEvent> ours = new ListAppender<>();
-    Logger logger = (Logger) LoggerFactory.getLogger("io.kvorum.raft.group.Presence");
+    Logger logger =
+        (Logger) LoggerFactory.getLogger("io.kvorum.raft.internal.replica.FailureDetector");
     ours.start();
     logger.addAppender(ours);
     // Each new leader would say it once more.

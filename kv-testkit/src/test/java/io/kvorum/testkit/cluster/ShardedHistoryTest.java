@@ -172,12 +172,12 @@ class ShardedHistoryTest {
   void aLostPartIsFound() throws Exception {
     planted =
         () -> {
-          Set<TransactionId> partners = ConcurrentHashMap.newKeySet();
+          Set<TransactionId> participants = ConcurrentHashMap.newKeySet();
           return request -> {
             if (request instanceof Request.Prepare prepare && prepare.lockMillis() == 0) {
-              partners.add(prepare.id());
+              participants.add(prepare.id());
             }
-            return request instanceof Request.Commit commit && partners.contains(commit.id())
+            return request instanceof Request.Commit commit && participants.contains(commit.id())
                 ? new Request.Abort(commit.id())
                 : request;
           };

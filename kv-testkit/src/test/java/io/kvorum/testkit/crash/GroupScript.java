@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.crash;
 
-import io.kvorum.raft.parts.PartStore;
+import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.crash.Script.Kind;
 import io.kvorum.testkit.crash.Script.Write;
@@ -113,7 +113,7 @@ record GroupScript(List<Step> steps) {
         steps.add(new Transfer("n2"));
       }
       if (i % (count / BROKEN) == 0) {
-        steps.add(new Broken(key(i % KEYS), new GeneratedValue(i, PartStore.PART_BYTES), "n1"));
+        steps.add(new Broken(key(i % KEYS), new GeneratedValue(i, BlobStore.BLOB_BYTES), "n1"));
       }
       int dice = random.nextInt(100);
       if (i % (count / (TRANSFERS + 1)) == count / (TRANSFERS + 1) - 1) {
@@ -125,7 +125,7 @@ record GroupScript(List<Step> steps) {
         steps.add(new Replicated(List.of(prefix), node));
       } else if (dice < 11) {
         int length = LONGEST_VALUE + 1 + random.nextInt(MOST_ABOVE);
-        length += length % 2 == 0 ? PartStore.PART_BYTES : 0; // beside the log
+        length += length % 2 == 0 ? BlobStore.BLOB_BYTES : 0; // beside the log
         String key = key(random.nextInt(KEYS));
         steps.add(new Large(key, new GeneratedValue(random.nextLong(), length), node));
       } else {

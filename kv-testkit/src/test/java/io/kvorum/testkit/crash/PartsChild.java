@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.crash;
 
-import io.kvorum.fsm.wire.Part;
-import io.kvorum.raft.parts.PartStore;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.testkit.powerloss.Acknowledgements;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +27,7 @@ final class PartsChild {
   private PartsChild() {}
 
   public static void main(String[] args) throws Exception {
-    PartStore store = PartStore.open(directory(Path.of(args[0])));
+    BlobStore store = BlobStore.open(directory(Path.of(args[0])));
     try (Acknowledgements acks = Acknowledgements.open()) {
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < THREADS; i++) {
@@ -43,7 +43,7 @@ final class PartsChild {
     }
   }
 
-  private static void run(PartStore store, Acknowledgements acks, int first) {
+  private static void run(BlobStore store, Acknowledgements acks, int first) {
     for (int number = first; number < first + PARTS; number++) {
       byte[] content = content(number);
       store.store(part(number), ByteBuffer.wrap(content));
@@ -55,7 +55,7 @@ final class PartsChild {
     }
   }
 
-  private static void delete(PartStore store, int number) {
+  private static void delete(BlobStore store, int number) {
     try {
       store.beginRound(); // nobody stores this part again
       boolean unused = store.delete(part(number).sha256());
@@ -74,8 +74,8 @@ final class PartsChild {
     return root.resolve("parts");
   }
 
-  static Part part(int number) {
-    return Part.of(ByteBuffer.wrap(content(number)));
+  static Blob part(int number) {
+    return Blob.of(ByteBuffer.wrap(content(number)));
   }
 
   private static byte[] content(int number) {

@@ -4,8 +4,8 @@ package io.kvorum.testkit.crash;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.fsm.wire.Part;
-import io.kvorum.raft.parts.PartStore;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.testkit.powerloss.CrashState;
 import io.kvorum.testkit.powerloss.DirectoryModel;
 import io.kvorum.testkit.powerloss.RecordedRun;
@@ -81,7 +81,7 @@ final class PartsCrashTest {
     Path found = folder.resolve("found" + next++);
     state.materialize(found);
     Path directory = PartsChild.directory(found);
-    PartStore store = PartStore.open(directory);
+    BlobStore store = BlobStore.open(directory);
     int losses = 0;
     for (int number : stored) {
       losses += store.read(PartsChild.part(number)) == null ? 1 : 0;
@@ -89,7 +89,7 @@ final class PartsCrashTest {
     for (String sha256 : store.find(name -> true)) {
       byte[] content = Files.readAllBytes(directory.resolve(sha256));
       boolean isSound =
-          content.length > 0 && Part.of(ByteBuffer.wrap(content)).sha256().equals(sha256);
+          content.length > 0 && Blob.of(ByteBuffer.wrap(content)).sha256().equals(sha256);
       losses += isSound ? 0 : 1;
     }
     return losses;

@@ -3,7 +3,7 @@ package io.kvorum.testkit.crash;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.kvorum.raft.log.RaftLogTail;
+import io.kvorum.raft.internal.log.RaftLogTail;
 import io.kvorum.testkit.powerloss.Acknowledgements;
 import java.io.IOException;
 import java.nio.file.Files;

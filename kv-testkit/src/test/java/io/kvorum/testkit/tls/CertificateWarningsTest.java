@@ -7,7 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.kvorum.raft.TlsOptions;
-import io.kvorum.raft.tls.Tls;
+import io.kvorum.raft.internal.tls.Tls;
 import io.kvorum.testkit.tls.TestAuthority.TlsFiles;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Path;

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.TlsOptions;
-import io.kvorum.raft.tls.Dialling;
-import io.kvorum.raft.tls.Transport;
+import io.kvorum.raft.internal.tls.Dialling;
+import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.net.InetAddress;

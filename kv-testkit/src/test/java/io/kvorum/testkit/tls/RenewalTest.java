@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
-import io.kvorum.raft.tls.Tls;
+import io.kvorum.raft.internal.tls.Tls;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.tls.TestAuthority.TlsFiles;
 import io.netty.pkitesting.X509Bundle;

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.store.DurableFiles;
+import io.kvorum.store.rocks.StoredRecords;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * The bytes of large values in backups: each backup has a directory with the blobs that its store
+ * refers to, named by their hashes.
+ */
+public final class BackupBlobs {
+
+  private static final String DIRECTORY = "parts";
+
+  /** How much longer it rests than it works, because writes go on meanwhile. */
+  private static final int PAUSES = 4;
+
+  private static final int SHOWN_KEYS = 20;
+
+  private static final Pattern PATH = Pattern.compile(DIRECTORY + "/([0-9a-f]{64})\\.([0-9]{1,9})");
+
+  private BackupBlobs() {}
+
+  /** How a blob is asked for among the files of a checkpoint, which has none of them itself. */
+  static String path(Blob blob) {
+    return DIRECTORY + "/" + blob.sha256() + "." + blob.length();
+  }
+
+  /** The blob that is asked for by this path; empty if it is that of a file. */
+  static Optional<Blob> blob(String path) {
+    Matcher matcher = PATH.matcher(path);
+    return matcher.matches()
+        ? Optional.of(new Blob(matcher.group(1), Integer.parseInt(matcher.group(2))))
+        : Optional.empty();
+  }
+
+  /** Gives the bytes of a blob, or none if no replica has them; the taker compares them. */
+  interface Source {
+    InputStream open(Blob blob) throws IOException;
+  }
+
+  /** The blobs that a store refers to. */
+  static Set<Blob> wanted(StoredRecords records) {
+    Set<Blob> wanted = new LinkedHashSet<>();
+    records.forEachState(
+        BlobReads.records(), (key, value) -> BlobReads.blob(key, value).ifPresent(wanted::add));
+    return wanted;
+  }
+
+  /** The blobs that an entry of the log refers to. */
+  static Set<Blob> wanted(LogReplay.Entry entry) {
+    ByteString command = entry.command();
+    return command == null ? Set.of() : new LinkedHashSet<>(Commands.parts(command));
+  }
+
+  /**
+   * Adds blobs to a directory, which is made if it is needed; durable on return. A blob that the
+   * folder has unchanged becomes a link to it.
+   *
+   * @return those that neither the folder nor a replica has
+   */
+  static Set<Blob> add(
+      Set<Blob> wanted, Source source, Path folder, Path directory, Cancellation cancel)
+      throws IOException {
+    Set<Blob> lost = new LinkedHashSet<>();
+    if (wanted.isEmpty()) {
+      return lost;
+    }
+    List<Path> earlier = in(folder);
+    DurableFiles.create(directory);
+    for (Blob blob : wanted) {
+      if (cancel.isCancelled()) {
+        throw new CancelledException("a backup was broken off");
+      }
+      Path file = directory.resolve(blob.sha256());
+      if (find(blob, List.of(directory)).isEmpty() && !isLinked(blob, earlier, file)) {
+        long begin = Ticker.SYSTEM.nanos();
+        Optional<byte[]> content = fetch(blob, source);
+        if (content.isEmpty()) {
+          content = find(blob, earlier);
+        }
+        if (content.isEmpty()) {
+          lost.add(blob);
+        } else {
+          DurableFiles.replace(file, content.get());
+        }
+        Threads.park(PAUSES * (Ticker.SYSTEM.nanos() - begin));
+      }
+    }
+    DurableFiles.sync(directory);
+    return lost;
+  }
+
+  /** The bytes of a blob; empty if no replica has them. */
+  static Optional<byte[]> fetch(Blob blob, Source source) throws IOException {
+    try (InputStream in = source.open(blob)) {
+      byte[] content = in.readNBytes(blob.length());
+      if (content.length == 0) {
+        return Optional.empty();
+      } else if (!Blob.of(ByteBuffer.wrap(content)).equals(blob)) {
+        throw new IOException("the part " + blob.sha256() + " of a large value arrived damaged");
+      }
+      return Optional.of(content);
+    }
+  }
+
+  /* Not every file system has links; without them each backup holds all of its blobs. */
+  private static boolean isLinked(Blob blob, List<Path> earlier, Path link) {
+    try {
+      for (Path directory : earlier) {
+        if (find(blob, List.of(directory)).isPresent()) {
+          Files.createLink(link, directory.resolve(blob.sha256()));
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException | UnsupportedOperationException e) {
+      return false;
+    }
+  }
+
+  /** Names the keys whose large values a backup lacks, for a message. */
+  public static String lacking(List<byte[]> keys) {
+    return "lacks large values whose bytes were on no replica, of the keys " + shown(keys);
+  }
+
+  /** The first of these keys, for a message. */
+  public static String shown(List<byte[]> keys) {
+    return keys.stream().limit(SHOWN_KEYS).map(BackupBlobs::shown).collect(Collectors.joining(", "))
+        + (keys.size() > SHOWN_KEYS ? " and " + (keys.size() - SHOWN_KEYS) + " more" : "");
+  }
+
+  private static String shown(byte[] key) {
+    String text = new String(key, ISO_8859_1);
+    return text.matches("[ -~]*") ? '"' + text + '"' : HexFormat.of().formatHex(key);
+  }
+
+  /** The directories with blobs of a backup, or of a folder of backups of one group or of all. */
+  public static List<Path> in(Path folder) throws IOException {
+    List<Path> found = new ArrayList<>(List.of(directory(folder)));
+    for (Path group : Moment.areIn(folder) ? Moments.folders(folder) : List.<Path>of()) {
+      found.addAll(in(group));
+    }
+    for (Path backup : CheckpointExport.copies(folder)) {
+      found.add(0, directory(backup)); // the newest first
+    }
+    for (LogFile log : LogFile.in(folder)) {
+      found.add(directory(log));
+    }
+    found.removeIf(directory -> !Files.isDirectory(directory));
+    return found;
+  }
+
+  /** Where a backup has its blobs; missing if there are none. */
+  static Path directory(Path backup) {
+    return backup.resolve(DIRECTORY);
+  }
+
+  /** Where the blobs are that the commits in a log file refer to; missing if there are none. */
+  static Path directory(LogFile log) {
+    return log.path().resolveSibling(log.path().getFileName() + "." + DIRECTORY);
+  }
+
+  /** The bytes of a blob, from the first directory that has them unchanged. */
+  public static Optional<byte[]> find(Blob blob, List<Path> directories) throws IOException {
+    for (Path directory : directories) {
+      Path file = directory.resolve(blob.sha256());
+      if (Files.exists(file) && Files.size(file) == blob.length()) {
+        byte[] content = Files.readAllBytes(file);
+        if (Blob.of(ByteBuffer.wrap(content)).equals(blob)) {
+          return Optional.of(content);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** As {@link #find}; StoreCorruptException names a blob that was cut, changed or lost. */
+  static byte[] read(Blob blob, List<Path> directories) throws IOException {
+    return find(blob, directories).orElseThrow(() -> missing(blob, directories));
+  }
+
+  static StoreCorruptException missing(Blob blob, List<Path> directories) {
+    return new StoreCorruptException(
+        directories.stream()
+            .map(directory -> directory.resolve(blob.sha256()))
+            .filter(Files::exists)
+            .findFirst()
+            .map(file -> file + " is damaged: its bytes are not those that its name says")
+            .orElse("the part " + blob.sha256() + " of a large value is missing in " + directories),
+        null);
+  }
+}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Commit;
+import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.fsm.KvStateMachine;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.checkpoint.HeldCheckpoint;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.blob.BlobReaders;
+import io.kvorum.raft.internal.blob.BlobSource;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
+
+/** What backups are taken from: the checkpoints and the log of a replica that runs. Thread-safe. */
+public final class BackupSource {
+
+  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration PART_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(3);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final String HOLDER = "a backup";
+
+  private final KvStateMachine stateMachine;
+  private final RaftLog log;
+  private final CheckpointableStore store;
+  private final Supplier<Commit> applied;
+  private final BooleanSupplier isReady;
+  private final Cancellation closing;
+  private final BlobSource parts;
+  private final BlobReaders readers;
+
+  private volatile boolean hasAwaitedHistory;
+
+  /**
+   * @param applied the last entry that can be read in the store; committed, therefore
+   * @param isReady whether the replica keeps up with its group
+   * @param closing ends what is being written when the replica closes
+   * @param parts where the bytes of large values are
+   * @param readers of this node, whose parts stay
+   */
+  public BackupSource(
+      KvStateMachine stateMachine,
+      RaftLog log,
+      CheckpointableStore store,
+      Supplier<Commit> applied,
+      BooleanSupplier isReady,
+      Cancellation closing,
+      BlobSource parts,
+      BlobReaders readers) {
+    this.stateMachine = stateMachine;
+    this.log = log;
+    this.store = store;
+    this.applied = applied;
+    this.isReady = isReady;
+    this.closing = closing;
+    this.parts = parts;
+    this.readers = readers;
+  }
+
+  Cancellation closing() {
+    return closing;
+  }
+
+  boolean isReady() {
+    return isReady.getAsBoolean();
+  }
+
+  /** The first call waits briefly for a new group's id. During a rolling upgrade there is none. */
+  Lineage lineage() {
+    Deadline deadline = Deadline.after(HISTORY_TIMEOUT);
+    Lineage lineage = Lineage.of(store);
+    while (lineage.current().isEmpty()
+        && !hasAwaitedHistory
+        && !deadline.hasPassed()
+        && !closing.isCancelled()) {
+      Waiting.pause(POLL_NANOS, "before a backup");
+      lineage = Lineage.of(store);
+    }
+    hasAwaitedHistory = true;
+    return lineage;
+  }
+
+  /** Holds a checkpoint of everything that this replica has applied by now. */
+  HeldCheckpoint checkpoint() {
+    Lineage unusedLineage = lineage();
+    try {
+      LogPosition unused = stateMachine.checkpoint(CHECKPOINT_TIMEOUT).join();
+    } catch (CompletionException e) {
+      Throwable cause = CompletionCause.of(e);
+      throw cause instanceof KvException known
+          ? known
+          : new KvException("no checkpoint was taken for a backup", cause);
+    }
+    HeldCheckpoint held = hold();
+    if (held == null) {
+      throw new IllegalStateException("the checkpoint that was taken is gone");
+    }
+    return held;
+  }
+
+  /** As {@link #checkpoint}, to be copied. */
+  public CheckpointExport.Source open() {
+    BlobReaders.Reader reader = readers.begin(); // before: what it refers to stays
+    try {
+      return source(checkpoint(), reader);
+    } catch (RuntimeException | Error e) {
+      reader.close();
+      throw e;
+    }
+  }
+
+  /** From now on no part of a large value is deleted here, until the result is closed. */
+  BlobReaders.Reader read() {
+    return readers.begin();
+  }
+
+  /** The newest checkpoint, to be copied; there must be one. */
+  CheckpointExport.Source newest() {
+    return source(Objects.requireNonNull(hold(), "a checkpoint"), readers.begin());
+  }
+
+  private CheckpointExport.Source source(HeldCheckpoint held, BlobReaders.Reader reader) {
+    try {
+      CheckpointExport.Source files = CheckpointExport.source(held);
+      return new CheckpointExport.Source() {
+        @Override
+        public byte[] manifest() throws IOException {
+          return files.manifest();
+        }
+
+        @Override
+        public InputStream open(String path) throws IOException {
+          Optional<Blob> part = BackupBlobs.blob(path);
+          return part.isPresent() ? BackupSource.this.open(part.get()) : files.open(path);
+        }
+
+        @Override
+        public void close() {
+          reader.close();
+          files.close();
+        }
+      };
+    } catch (IOException e) {
+      reader.close();
+      held.close();
+      throw new KvException("the checkpoint for a backup cannot be read", e);
+    }
+  }
+
+  /** Writes the store into a stream, and the parts that it refers to. */
+  void write(OutputStream out) {
+    try (BlobReaders.Reader reader = readers.begin()) {
+      BackupStream.write(store, this::open, out);
+    } catch (IOException e) {
+      throw new UncheckedIOException("writing a backup", e);
+    }
+  }
+
+  /** The bytes of a part of a large value; none if no replica has them. */
+  InputStream open(Blob part) {
+    return new ByteArrayInputStream(
+        parts.find(part, Deadline.after(PART_TIMEOUT)).orElse(new byte[0]));
+  }
+
+  /** Holds the newest checkpoint, and the log behind it; null if there is none. */
+  @Nullable HeldCheckpoint hold() {
+    return stateMachine.holdCheckpoint(HOLDER);
+  }
+
+  Commit applied() {
+    return applied.get();
+  }
+
+  /** Whether the log still has this entry, of this term. */
+  boolean holds(LogPosition position) {
+    return log.contains(TermIndex.valueOf(position.term(), position.index()));
+  }
+
+  /** An entry of the log; null if the log does not have it any more. */
+  LogReplay.@Nullable Entry entry(long index) throws IOException {
+    LogEntryProto entry = log.get(index);
+    return entry == null ? null : LogReplay.Entry.of(entry);
+  }
+}

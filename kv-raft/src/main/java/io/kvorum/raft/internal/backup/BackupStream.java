@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.MvccSnapshot;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.fsm.wire.MalformedCommandException;
+import io.kvorum.raft.internal.blob.BlobStore;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A backup as a stream: that of a snapshot of the store, and before it the parts that the store
+ * refers to, if there are any. The package specifies the bytes.
+ */
+final class BackupStream {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
+
+  private static final byte[] MAGIC = "KVPARTS1".getBytes(US_ASCII);
+  private static final int PART = 1;
+  private static final int END = 0;
+
+  private BackupStream() {}
+
+  /**
+   * Writes one, which is not closed.
+   *
+   * @param parts gives the bytes of parts, as long as this runs
+   */
+  static void write(CheckpointableStore store, BackupBlobs.Source parts, OutputStream out)
+      throws IOException {
+    // What the snapshot refers to was there before it was taken, or has come meanwhile and is there
+    // still: a value stays for the retention, which is longer than this takes.
+    Set<Blob> wanted = new LinkedHashSet<>();
+    long unused = BlobReads.visit(store, wanted::add);
+    try (MvccSnapshot snapshot = store.snapshot()) {
+      unused = BlobReads.visit(store, wanted::add);
+      if (!wanted.isEmpty()) {
+        Set<Blob> lost = write(wanted, parts, new DataOutputStream(out));
+        if (!lost.isEmpty()) {
+          LOG.warn("a backup stream {}", BackupBlobs.lacking(BlobReads.keys(store, lost)));
+        }
+      }
+      snapshot.writeTo(out);
+    }
+  }
+
+  /* Returns the parts that no replica has. */
+  private static Set<Blob> write(Set<Blob> wanted, BackupBlobs.Source parts, DataOutputStream out)
+      throws IOException {
+    out.write(MAGIC);
+    Set<Blob> lost = new HashSet<>();
+    for (Blob part : wanted) {
+      Optional<byte[]> content = BackupBlobs.fetch(part, parts);
+      if (content.isEmpty()) {
+        lost.add(part);
+      } else {
+        out.writeByte(PART);
+        out.write(part.encode());
+        out.write(content.get());
+      }
+    }
+    out.writeByte(END);
+    out.flush();
+    return lost;
+  }
+
+  /**
+   * Reads one, to its end.
+   *
+   * @param in must support marks
+   * @throws StoreCorruptException if a part was cut or changed
+   */
+  static void read(InputStream in, CheckpointableStore store, BlobStore parts) throws IOException {
+    in.mark(MAGIC.length);
+    if (Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
+      try {
+        readParts(new DataInputStream(in), parts);
+      } catch (EOFException e) {
+        throw new StoreCorruptException("the backup is cut within a large value", e);
+      }
+    } else {
+      in.reset();
+    }
+    store.restore(in);
+  }
+
+  private static void readParts(DataInputStream in, BlobStore parts) throws IOException {
+    for (int next = in.readByte(); next != END; next = in.readByte()) {
+      byte[] head = new byte[Blob.ENCODED_BYTES];
+      in.readFully(head);
+      Blob part = next == PART ? part(head) : null;
+      if (part == null || part.length() > BlobStore.BLOB_BYTES) {
+        throw new StoreCorruptException("the backup is damaged where a large value begins", null);
+      }
+      byte[] content = new byte[part.length()];
+      in.readFully(content);
+      if (!Blob.of(ByteBuffer.wrap(content)).equals(part)) {
+        throw new StoreCorruptException("the backup is damaged within a large value", null);
+      }
+      parts.store(part, ByteBuffer.wrap(content));
+    }
+  }
+
+  private static @Nullable Blob part(byte[] encoded) {
+    try {
+      return Blob.decode(encoded);
+    } catch (MalformedCommandException e) {
+      return null; // its caller tells that as damage
+    }
+  }
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.store.ArgumentChecks;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Takes the backups of a replica that runs. Thread-safe. */
+public final class Backups implements AutoCloseable {
+
+  private static final Duration SHORTEST = Duration.ofMinutes(1);
+
+  private final String replica;
+  private final BackupSource source;
+  private final Set<LogArchiver> open = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Instant restorable; // written under this
+  private volatile @Nullable Instant firstKept; // likewise
+
+  public Backups(String replica, BackupSource source) {
+    this.replica = replica;
+    this.source = source;
+  }
+
+  /**
+   * Writes a backup of everything that the replica has applied into a folder, durably on return.
+   *
+   * @throws io.kvorum.api.StoreLockedException if another backup is being written there
+   * @throws KvException if it cannot be written; nothing of it stays
+   */
+  public Backup take(Path folder) {
+    Instant begin = Ticker.SYSTEM.now();
+    boolean isCurrent = source.isReady();
+    Backup backup = write(source.open(), folder, source.closing());
+    restores(isCurrent ? begin : backup.time());
+    return backup;
+  }
+
+  /** Writes a backup of everything that the replica has applied into a stream. */
+  public void write(OutputStream out) {
+    source.write(out);
+  }
+
+  /** Writes a checkpoint into a folder, as {@link #take(Path)} does, and lets it go. */
+  public static Backup write(CheckpointExport.Source checkpoint, Path folder, Cancellation cancel) {
+    try (checkpoint) {
+      return new BackupWriter(checkpoint, folder, cancel).write();
+    } catch (IOException e) {
+      throw new KvException(
+          "the backup was not written to " + folder + ": " + DiskError.reason(e), e);
+    }
+  }
+
+  /**
+   * Begins to keep the commits in the folder, with a backup of everything now and that often.
+   *
+   * @throws InvalidArgumentException if that is more often than once a minute, or the folder holds
+   *     something else
+   */
+  public LogArchiver keep(Path folder, Duration every) {
+    return keep(folder, every, this::restores);
+  }
+
+  /** The same; {@code whenKept} hears of each time whose state the folder restores. */
+  LogArchiver keep(Path folder, Duration every, Consumer<Instant> whenKept) {
+    ArgumentChecks.notNull(folder, "folder");
+    checkInterval(every);
+    FolderOwner.checkKind(folder, false);
+    expect();
+    LogArchiver kept = new LogArchiver(replica, source, folder, every, whenKept, open::remove);
+    open.add(kept);
+    kept.start();
+    return kept;
+  }
+
+  /** See {@link io.kvorum.raft.KvNode#backupAge}. */
+  public Optional<Duration> age() {
+    return Optional.ofNullable(restorable)
+        .or(() -> Optional.ofNullable(firstKept))
+        .map(time -> Duration.between(time, Ticker.SYSTEM.now()))
+        .map(age -> age.isNegative() ? Duration.ZERO : age);
+  }
+
+  /** From now on there is an age, even if no backup ever succeeds. */
+  synchronized void expect() {
+    if (firstKept == null) {
+      firstKept = Ticker.SYSTEM.now();
+    }
+  }
+
+  /** The state that the group had at this time can be restored. */
+  synchronized void restores(Instant time) {
+    Instant before = restorable;
+    restorable = before == null || time.isAfter(before) ? time : before;
+  }
+
+  /**
+   * Checks the time between two backups of everything.
+   *
+   * @throws InvalidArgumentException if it is less than a minute
+   */
+  public static void checkInterval(Duration every) {
+    ArgumentChecks.notNull(every, "every");
+    if (every.compareTo(SHORTEST) < 0) {
+      throw new InvalidArgumentException("every is " + every + ", it must be at least a minute");
+    }
+  }
+
+  /** Ends the continuous ones. */
+  @Override
+  public void close() {
+    open.forEach(LogArchiver::close);
+  }
+}

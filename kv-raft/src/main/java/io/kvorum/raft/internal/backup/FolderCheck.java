@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.raft.backup.BackupReport.Span;
+import io.kvorum.store.check.StoreCheck;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads everything that a restore from a folder could read. One use. */
+final class FolderCheck {
+
+  private static final long NEAR_MILLIS = TimeUnit.MINUTES.toMillis(2);
+
+  private final Map<Path, StoreCheck.Report> results = new LinkedHashMap<>();
+  private final List<String> warnings = new ArrayList<>();
+
+  BackupReport run(Path dir) throws IOException {
+    List<Span> spans;
+    if (Moment.areIn(dir)) {
+      spans = allGroups(dir);
+    } else if (BackupNote.isBackup(dir)) {
+      spans = single(dir);
+    } else {
+      spans = group(dir);
+    }
+    return new BackupReport(results, spans, warnings);
+  }
+
+  private List<Span> single(Path dir) {
+    try {
+      BackupNote backup = BackupNote.read(dir);
+      check(backup);
+      return List.of(new Span(backup.timestamp(), backup.timestamp()));
+    } catch (StoreCorruptException e) {
+      problem(dir, String.valueOf(e.getMessage()));
+      return List.of();
+    }
+  }
+
+  private void check(BackupNote backup) {
+    results.put(backup.path(), Folders.check(backup.path()));
+    if (!backup.lostKeys().isEmpty()) {
+      warnings.add(backup.path() + " " + BackupBlobs.lacking(backup.lostKeys()));
+    }
+  }
+
+  private List<Span> group(Path folder) throws IOException {
+    RestorePlan plan = new RestorePlan(folder);
+    List<BackupNote> backups =
+        plan.backups().stream().filter(backup -> plan.passes(backup, this::check)).toList();
+    plan.damaged().forEach(this::problem);
+    if (backups.isEmpty() && plan.damaged().isEmpty()) {
+      problem(folder, "the backups of this group are missing");
+    }
+    List<Span> spans = new ArrayList<>();
+    boolean isJoined = false;
+    for (int i = 0; i < backups.size(); i++) {
+      BackupNote base = backups.get(i);
+      BackupNote next = i + 1 < backups.size() ? backups.get(i + 1) : null;
+      Commit end = commits(plan, base, next);
+      long last = next == null ? end.timestamp() : Math.min(end.timestamp(), next.timestamp());
+      add(spans, base.timestamp(), Math.max(base.timestamp(), last), isJoined);
+      isJoined = next != null && end.position().equals(next.position());
+    }
+    return spans;
+  }
+
+  /* From one backup to the next. A gap before that is no damage, unless its commits were kept. */
+  private Commit commits(RestorePlan plan, BackupNote base, @Nullable BackupNote next)
+      throws IOException {
+    RestorePlan.Walk walk =
+        plan.walk(
+            base,
+            (file, entry) ->
+                (next == null || !Positions.isBehind(next.position(), entry.position()))
+                    && hasParts(file, entry));
+    if (next == null && !walk.isStopped()) {
+      walk.gap().ifPresent(gap -> problem(plan.folder(), gap));
+    } else {
+      walk.damage().ifPresent(damage -> problem(plan.folder(), damage));
+    }
+    return walk.end();
+  }
+
+  private boolean hasParts(LogFile file, LogReplay.Entry entry) throws IOException {
+    try {
+      for (Blob part : BackupBlobs.wanted(entry)) {
+        byte[] unused = BackupBlobs.read(part, List.of(BackupBlobs.directory(file)));
+      }
+      return true;
+    } catch (StoreCorruptException e) {
+      problem(file.path(), String.valueOf(e.getMessage()));
+      return false;
+    }
+  }
+
+  private List<Span> allGroups(Path folder) throws IOException {
+    Moments moments = new Moments(folder);
+    moments.damage().forEach(damage -> problem(folder, damage));
+    if (moments.all().isEmpty()) {
+      problem(folder, Moments.file(folder) + " names no moment of all groups");
+    }
+    if (!moments.omitted().isEmpty()) {
+      warnings.add(folder + " does not hold the groups without routes: " + moments.omitted());
+    }
+    Map<Path, List<Span>> groups = new HashMap<>();
+    List<Span> spans = new ArrayList<>();
+    long joinsUpTo = -1;
+    for (int i = 0; i < moments.all().size(); i++) {
+      Moment moment = moments.all().get(i);
+      boolean restores = true;
+      for (Map.Entry<Path, Long> group : moment.timestamps(folder).entrySet()) {
+        List<Span> own = groups.get(group.getKey());
+        if (own == null) {
+          own = group(group.getKey());
+          groups.put(group.getKey(), own);
+        }
+        restores &= covers(group.getKey(), own, group.getValue(), i == moments.all().size() - 1);
+      }
+      if (restores) {
+        add(spans, moment.ts(), moment.ts(), moment.ts() <= joinsUpTo);
+      }
+      joinsUpTo = restores ? LogTime.after(moment.ts(), NEAR_MILLIS) : -1;
+    }
+    return spans;
+  }
+
+  /* A moment from before the oldest backup was given up with the backups that were deleted. */
+  private boolean covers(Path group, List<Span> spans, long ts, boolean isNewest) {
+    if (spans.stream().anyMatch(span -> span.first() <= ts && ts <= span.last())) {
+      return true;
+    }
+    boolean isGivenUp = !isNewest && spans.stream().allMatch(span -> ts < span.first());
+    if (!isGivenUp && !results.containsKey(group)) {
+      problem(group, "the moment of all groups at " + CommitTimes.describe(ts) + " is missing");
+    }
+    return false;
+  }
+
+  private static void add(List<Span> spans, long first, long last, boolean isJoined) {
+    spans.add(new Span(isJoined ? spans.remove(spans.size() - 1).first() : first, last));
+  }
+
+  private void problem(Path path, String problem) {
+    results.merge(
+        path,
+        new StoreCheck.Report(0, 0, List.of(problem)),
+        (old, added) ->
+            new StoreCheck.Report(
+                0,
+                0,
+                Stream.concat(old.problems().stream(), added.problems().stream())
+                    .distinct()
+                    .toList()));
+  }
+}

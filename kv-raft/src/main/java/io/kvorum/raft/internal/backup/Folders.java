@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreLockedException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.store.ArgumentChecks;
+import io.kvorum.store.DirectoryLock;
+import io.kvorum.store.check.StoreCheck;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Carries out the calls of {@link io.kvorum.raft.backup.BackupFolder}, which documents them. */
+public final class Folders {
+
+  private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private Folders() {}
+
+  public static boolean holdsBackups(Path dir) {
+    ArgumentChecks.notNull(dir, "dir");
+    try {
+      return Files.isDirectory(dir)
+          && (BackupNote.isBackup(dir)
+              || Moment.areIn(dir)
+              || !CheckpointExport.copies(dir).isEmpty()
+              || (Files.isDirectory(LogFile.directory(dir)) && !LogFile.in(dir).isEmpty()));
+    } catch (IOException e) {
+      throw unreadable(dir, e);
+    }
+  }
+
+  public static List<Backup> list(Path folder) {
+    ArgumentChecks.notNull(folder, "folder");
+    try {
+      List<Backup> backups = new ArrayList<>();
+      for (Path group : Moment.areIn(folder) ? Moments.folders(folder) : List.of(folder)) {
+        new RestorePlan(group).backups().forEach(note -> backups.add(note.backup()));
+      }
+      return backups;
+    } catch (IOException e) {
+      throw unreadable(folder, e);
+    }
+  }
+
+  public static BackupReport verify(Path dir) {
+    if (!holdsBackups(dir)) {
+      throw new InvalidArgumentException("there is no backup in " + dir);
+    }
+    try {
+      return new FolderCheck().run(dir);
+    } catch (IOException e) {
+      throw unreadable(dir, e);
+    }
+  }
+
+  public static StoreCheck.Report check(Path backup) {
+    ArgumentChecks.notNull(backup, "backup");
+    BackupNote note = BackupNote.read(backup);
+    note.verify();
+    return StoreCheck.checkDatabase(note.database());
+  }
+
+  public static List<Path> prune(Path folder, int keep, Duration olderThan) {
+    ArgumentChecks.notNull(folder, "folder");
+    ArgumentChecks.notNull(olderThan, "olderThan");
+    if (keep < 1) {
+      throw new InvalidArgumentException("keep is " + keep + ", it must be 1 or more");
+    } else if (olderThan.isNegative()) {
+      throw new InvalidArgumentException("olderThan is " + olderThan + ", it must not be negative");
+    } else if (!holdsBackups(folder) || BackupNote.isBackup(folder)) {
+      throw new InvalidArgumentException(folder + " is no folder of backups");
+    }
+    long since =
+        olderThan.isZero()
+            ? MvccStore.LATEST
+            : LogTime.ofMillis(
+                Ticker.SYSTEM.epochMillis() - TimeUnit.MILLISECONDS.convert(olderThan));
+    try {
+      return Moment.areIn(folder)
+          ? Pruning.ofAllGroups(folder, keep, since)
+          : Pruning.ofGroup(folder, keep, since);
+    } catch (IOException e) {
+      throw new KvException(folder + " was not pruned to the end: " + DiskError.reason(e), e);
+    }
+  }
+
+  /** Keeps other writers out of a folder; waits a while for one that is at work. */
+  static DirectoryLock awaitLock(Path folder) throws IOException {
+    Deadline deadline = Deadline.after(LOCK_TIMEOUT);
+    while (true) {
+      try {
+        return DirectoryLock.take(folder);
+      } catch (StoreLockedException e) {
+        if (deadline.hasPassed()) {
+          throw e;
+        }
+        Waiting.pause(POLL_NANOS, "while another writer held " + folder);
+      }
+    }
+  }
+
+  static KvException unreadable(Path folder, IOException e) {
+    return new KvException(
+        "the backups in " + folder + " cannot be read: " + DiskError.reason(e), e);
+  }
+}

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.DiskError;
+import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.backup.GroupsBackup;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Copies the logs of all groups into one folder, and notes common moments. Thread-safe. */
+public final class GroupsArchiver extends GroupsBackup {
+
+  /** The groups of a store, as the node that keeps them sees them. */
+  public interface Groups {
+
+    /** What the first group of the node is kept from. */
+    Backups first();
+
+    /**
+     * What each group with routes is kept from, by name.
+     *
+     * @throws KvException if one of them has no replica here
+     */
+    Map<String, Backups> sources();
+
+    /** The names of all further groups that have a replica here, with routes or without. */
+    Set<String> hosted();
+
+    /** The timeout of calls. */
+    Duration timeout();
+
+    /**
+     * Finds a moment of all groups.
+     *
+     * @throws KvException if there is none now
+     */
+    Moment moment(Deadline deadline);
+
+    /**
+     * Waits until the replica of a group has applied everything up to a timestamp. The first group
+     * has the empty name.
+     */
+    LogPosition awaitApplied(String group, long ts, Deadline deadline);
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
+
+  private static final long MOMENT_MILLIS = TimeUnit.MINUTES.toMillis(1);
+  private static final long AGAIN_MILLIS = 5_000;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Duration LAST_MOMENT = Duration.ofSeconds(10);
+
+  private final String node;
+  private final Groups groups;
+  private final Path folder;
+  private final Duration every;
+  private final Consumer<GroupsArchiver> whenClosed;
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private final Thread thread;
+  private final Map<String, LogArchiver> kept = new ConcurrentSkipListMap<>();
+  private final Progress progress;
+
+  // Of one thread.
+  private Map<String, Backups> sources = Map.of();
+  private SortedSet<String> omitted = new TreeSet<>();
+
+  private volatile @Nullable Instant reached;
+  private volatile @Nullable KvException problem;
+
+  private GroupsArchiver(
+      String node,
+      Groups groups,
+      Path folder,
+      Duration every,
+      Consumer<GroupsArchiver> whenClosed) {
+    this.node = node;
+    this.groups = groups;
+    this.folder = folder;
+    this.every = every;
+    this.progress = new Progress(folder);
+    this.whenClosed = whenClosed;
+    this.thread = Threads.create("kvorum-" + node + "-backup", this::run);
+  }
+
+  /** Begins to keep all groups in the folder, with a backup of everything now and that often. */
+  public static GroupsArchiver keep(
+      String node,
+      Groups groups,
+      Path folder,
+      Duration every,
+      Consumer<GroupsArchiver> whenClosed) {
+    FolderOwner.checkKind(folder, true);
+    groups.first().expect();
+    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, whenClosed);
+    backup.thread.start();
+    return backup;
+  }
+
+  /** Brings the folder to a moment that is later than this call, durably on return. */
+  public static Instant once(String node, Groups groups, Path folder, Duration every) {
+    FolderOwner.checkKind(folder, true);
+    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, one -> {});
+    try {
+      Instant moment = backup.follow();
+      backup.awaitBackups();
+      return moment;
+    } catch (IOException e) {
+      throw backup.failed(e);
+    } finally {
+      backup.letGo();
+    }
+  }
+
+  @Override
+  public Optional<Instant> reached() {
+    return Optional.ofNullable(reached);
+  }
+
+  @Override
+  public Optional<KvException> problem() {
+    return Optional.ofNullable(problem)
+        .or(progress::stall)
+        .or(() -> kept.values().stream().flatMap(group -> group.problem().stream()).findFirst());
+  }
+
+  private void run() {
+    long pause = 0;
+    while (!rested(pause)) {
+      try {
+        reached = follow();
+        problem = null;
+        pause = MOMENT_MILLIS;
+      } catch (IOException | RuntimeException e) {
+        if (!isClosing()) {
+          tell(e);
+        }
+        // Each of the others goes on: only the moment waits for a group that is in trouble.
+        kept.values().removeIf(LogArchiver::isClosed);
+        pause = AGAIN_MILLIS;
+      }
+    }
+    noteLastMoment();
+    letGo();
+  }
+
+  /* Without it, the commits since the moment before would be kept and could not be restored. */
+  private void noteLastMoment() {
+    if (reached != null) {
+      Deadline deadline = Deadline.after(LAST_MOMENT);
+      try {
+        reached =
+            noteMoment(() -> deadline, deadline::hasPassed)
+                .orElseThrow(() -> new UnavailableException("a new group was not kept yet", null));
+        problem = null;
+      } catch (IOException | RuntimeException e) {
+        tell(e);
+      }
+    }
+  }
+
+  private boolean isClosing() {
+    return closing.getCount() == 0;
+  }
+
+  private void tell(Exception e) {
+    if (problem == null) {
+      LOG.warn("{}: the groups are not kept in {}: {}", node, folder, DiskError.reason(e));
+    }
+    problem = failed(e);
+  }
+
+  private KvException failed(Exception e) {
+    return e instanceof KvException known
+        ? known
+        : new KvException("the groups are not kept in " + folder + ": " + DiskError.reason(e), e);
+  }
+
+  /* A group that has got keys since the last time has to be kept before the moment. */
+  private Instant follow() throws IOException {
+    while (true) {
+      sources = groups.sources();
+      // The first group comes first: it finds out whether the folder is that of another store.
+      keepGroup("", groups.first(), Moment.ofFirst(folder));
+      await("", LogPosition.NONE, this::isClosing);
+      sources.forEach((name, source) -> keepGroup(name, source, Moment.of(folder, name)));
+      sources.keySet().forEach(name -> await(name, LogPosition.NONE, this::isClosing));
+      Optional<Instant> noted = noteMoment(() -> Deadline.after(groups.timeout()), this::isClosing);
+      if (noted.isPresent()) {
+        return noted.get();
+      }
+    }
+  }
+
+  private void keepGroup(String name, Backups source, Path own) {
+    if (!kept.containsKey(name)) {
+      kept.put(name, source.keep(own, every, time -> {})); // only a moment restores
+    }
+  }
+
+  /* Empty if the moment has a group that is not kept yet. */
+  private Optional<Instant> noteMoment(Supplier<Deadline> deadline, Cancellation cancel)
+      throws IOException {
+    Instant now = Ticker.SYSTEM.now();
+    Moment moment = groups.moment(deadline.get());
+    if (!kept.containsKey("") || !kept.keySet().containsAll(moment.groups())) {
+      return Optional.empty();
+    }
+    await("", groups.awaitApplied("", moment.firstTs(), deadline.get()), cancel);
+    for (String name : moment.groups()) {
+      await(name, groups.awaitApplied(name, moment.ts(), deadline.get()), cancel);
+    }
+    findOmitted(moment);
+    progress.step();
+    try {
+      Moments.add(folder, moment, omitted);
+    } finally {
+      progress.pause();
+    }
+    groups.first().restores(now);
+    sources.values().forEach(source -> source.restores(now));
+    return Optional.of(CommitTimes.time(moment.ts()));
+  }
+
+  private void findOmitted(Moment moment) {
+    SortedSet<String> found = new TreeSet<>(groups.hosted());
+    found.removeAll(moment.groups());
+    if (!omitted.containsAll(found)) {
+      LOG.warn(
+          "{}: the groups {} have no routes, and are not kept in {}; back up each into a folder"
+              + " of its own",
+          node,
+          found,
+          folder);
+    }
+    omitted = found;
+  }
+
+  /* They are broken off when the folder is let go, and would be missing for ever. */
+  private void awaitBackups() {
+    for (LogArchiver group : kept.values()) {
+      while (group.isBackupDue()) {
+        pause(group.backupFailure(), group.isClosed());
+      }
+    }
+  }
+
+  private void await(String name, LogPosition position, Cancellation cancel) {
+    LogArchiver group = Objects.requireNonNull(kept.get(name));
+    while (group.reached().index() < Math.max(0, position.index())) {
+      pause(group.commitsFailure(), group.isClosed() || cancel.isCancelled());
+    }
+  }
+
+  private static void pause(Optional<KvException> failure, boolean hasEnded) {
+    if (failure.isPresent()) {
+      throw failure.get();
+    } else if (hasEnded) {
+      throw new UnavailableException("the backup ended before a group was kept", null);
+    }
+    Waiting.pause(POLL_NANOS, "while the groups were kept");
+  }
+
+  private void letGo() {
+    kept.values().forEach(LogArchiver::stop);
+    kept.values().forEach(LogArchiver::close);
+    kept.clear();
+  }
+
+  /** Waits; true once this is closing. */
+  private boolean rested(long millis) {
+    try {
+      return closing.await(millis, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new UnavailableException("interrupted while the groups were kept", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    closing.countDown();
+    try {
+      thread.join(TimeUnit.MINUTES.toMillis(1));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    whenClosed.accept(this);
+  }
+}

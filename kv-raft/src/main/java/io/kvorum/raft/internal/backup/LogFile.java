@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.kvorum.api.LogPosition;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.store.DurableFiles;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file with committed entries of the log. The package specifies its bytes.
+ *
+ * @param begin its first entry is the one behind this
+ */
+record LogFile(Path path, LogPosition begin) {
+
+  static final int VERSION = 2;
+
+  private static final Pattern NAME = Pattern.compile("log-(\\d{1,18})_(-1|\\d{1,18})");
+  private static final int VERSION_AT = 6;
+  private static final int CRC_BYTES = Integer.BYTES;
+  private static final int HEAD_BYTES = 8 + 2 * Long.BYTES + CRC_BYTES;
+  private static final int START_BYTES = Integer.BYTES + 2 * Long.BYTES;
+  private static final int MOST_COMMAND_BYTES = 1 << 30;
+
+  /** Where the log files of a folder of backups are. */
+  static Path directory(Path folder) {
+    return folder.resolve("log");
+  }
+
+  static LogFile at(Path folder, LogPosition begin) {
+    return new LogFile(
+        directory(folder).resolve("log-" + begin.term() + "_" + begin.index()), begin);
+  }
+
+  /** All log files of a folder of backups, the oldest first. */
+  static List<LogFile> in(Path folder) throws IOException {
+    List<LogFile> files = new ArrayList<>();
+    for (Path file : DurableFiles.list(directory(folder))) {
+      Matcher name = NAME.matcher(file.getFileName().toString());
+      if (name.matches()) {
+        long term = Long.parseLong(name.group(1));
+        files.add(new LogFile(file, new LogPosition(term, Long.parseLong(name.group(2)))));
+      }
+    }
+    files.sort(Comparator.comparing(LogFile::begin, Positions.ORDER));
+    return files;
+  }
+
+  /** Takes an entry; false ends the reading before it. */
+  interface Visitor {
+    boolean visit(LogFile file, LogReplay.Entry entry) throws IOException;
+  }
+
+  /**
+   * Where the reading has ended.
+   *
+   * @param version 0 if the head is cut or damaged
+   * @param last the last entry that was taken
+   * @param bytes where that ends in the file
+   * @param isDamaged whether changed bytes follow; the beginning of a sound entry is no damage
+   */
+  record End(int version, LogPosition last, long bytes, boolean isDamaged) {}
+
+  /** Reads the entries in order, as far as they verify. */
+  End read(Visitor visitor) throws IOException {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(path), 1 << 16)) {
+      byte[] head = in.readNBytes(HEAD_BYTES);
+      if (head.length < HEAD_BYTES) {
+        return new End(0, begin, 0, false);
+      }
+      int version = head[VERSION_AT] - '0';
+      if (version < 1 || version > 9 || !ByteBuffer.wrap(head).equals(head(version))) {
+        return new End(0, begin, 0, true);
+      } else if (version > VERSION) {
+        throw NoteFile.laterFormat(path);
+      }
+      return entries(in, version, visitor);
+    }
+  }
+
+  private End entries(InputStream in, int version, Visitor visitor) throws IOException {
+    int startBytes = version == 1 ? START_BYTES : START_BYTES + CRC_BYTES;
+    LogPosition last = begin;
+    long at = HEAD_BYTES;
+    while (true) {
+      byte[] start = in.readNBytes(startBytes);
+      if (start.length < startBytes) {
+        return new End(version, last, at, false);
+      }
+      ByteBuffer numbers = ByteBuffer.wrap(start);
+      int length = numbers.getInt();
+      long term = numbers.getLong();
+      long index = numbers.getLong();
+      if ((version > 1 && numbers.getInt() != crc(ByteBuffer.wrap(start, 0, START_BYTES)))
+          || length < -1
+          || length > MOST_COMMAND_BYTES
+          || term < last.term()
+          || index != last.index() + 1) {
+        return new End(version, last, at, true);
+      }
+      int bytes = Math.max(length, 0);
+      byte[] rest = in.readNBytes(bytes + CRC_BYTES);
+      if (rest.length < bytes + CRC_BYTES) {
+        return new End(version, last, at, version == 1 && hasFlippedLength(start, length, rest));
+      } else if (!verifies(start, rest, bytes)) {
+        return new End(version, last, at, true);
+      }
+      LogPosition position = new LogPosition(term, index);
+      ByteString command = length < 0 ? null : UnsafeByteOperations.unsafeWrap(rest, 0, bytes);
+      if (!visitor.visit(this, new LogReplay.Entry(position, command))) {
+        return new End(version, last, at, false);
+      }
+      last = position;
+      at += start.length + rest.length;
+    }
+  }
+
+  /* Version 1 has no checksum of the length alone, so a longer one looks like a torn end. */
+  private static boolean hasFlippedLength(byte[] start, int length, byte[] rest) {
+    for (int bit = 0; bit < Integer.SIZE; bit++) {
+      int other = length ^ (1 << bit);
+      if (other >= 0
+          && other <= rest.length - CRC_BYTES
+          && verifies(ByteBuffer.wrap(start.clone()).putInt(other).array(), rest, other)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean verifies(byte[] start, byte[] rest, int bytes) {
+    return ByteBuffer.wrap(rest).getInt(bytes)
+        == crc(ByteBuffer.wrap(start, 0, START_BYTES), ByteBuffer.wrap(rest, 0, bytes));
+  }
+
+  private ByteBuffer head(int version) {
+    ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);
+    head.put(("KVLOG " + version + "\n").getBytes(US_ASCII));
+    head.putLong(begin.term()).putLong(begin.index());
+    return head.putInt(crc(head.duplicate().flip())).flip();
+  }
+
+  private static int crc(ByteBuffer... parts) {
+    CRC32C crc = new CRC32C();
+    for (ByteBuffer part : parts) {
+      crc.update(part);
+    }
+    return (int) crc.getValue();
+  }
+
+  /** Begins the file, durably on return. It replaces only a file without a whole entry. */
+  Writer create() throws IOException {
+    if (Files.exists(path) && !read((file, entry) -> true).last().equals(begin)) {
+      throw new IOException(path + " holds other commits, and is not overwritten");
+    }
+    DurableFiles.write(path, head(VERSION));
+    DurableFiles.sync(path.resolveSibling("."));
+    return new Writer(this, HEAD_BYTES);
+  }
+
+  /** Appends entries. One thread. */
+  static final class Writer implements AutoCloseable {
+
+    private final LogFile file;
+    private final @Nullable Object identity;
+    private final FileChannel channel;
+    private long bytes;
+
+    /** Goes on behind the last whole entry, which ends at this offset, and cuts off the rest. */
+    Writer(LogFile file, long end) throws IOException {
+      this.file = file;
+      this.identity = Files.readAttributes(file.path(), BasicFileAttributes.class).fileKey();
+      this.bytes = end;
+      this.channel = FileChannel.open(file.path(), StandardOpenOption.WRITE);
+      try {
+        channel.truncate(end).position(end);
+      } catch (IOException | RuntimeException e) {
+        channel.close();
+        throw e;
+      }
+    }
+
+    void add(LogReplay.Entry entry) throws IOException {
+      ByteString command = entry.command();
+      ByteBuffer content =
+          command == null ? ByteBuffer.allocate(0) : command.asReadOnlyByteBuffer();
+      ByteBuffer start = ByteBuffer.allocate(START_BYTES + CRC_BYTES);
+      start.putInt(command == null ? -1 : command.size());
+      start.putLong(entry.position().term()).putLong(entry.position().index());
+      ByteBuffer crc = ByteBuffer.allocate(CRC_BYTES);
+      crc.putInt(crc(start.duplicate().flip(), content.duplicate())).flip();
+      start.putInt(crc(start.duplicate().flip())).flip();
+      while (crc.hasRemaining()) {
+        bytes += channel.write(new ByteBuffer[] {start, content, crc});
+      }
+    }
+
+    LogFile file() {
+      return file;
+    }
+
+    /** The length of the file. */
+    long bytes() {
+      return bytes;
+    }
+
+    /** Whether the path still leads to the file that is written, with all of its bytes. */
+    boolean isInPlace() throws IOException {
+      try {
+        BasicFileAttributes now = Files.readAttributes(file.path(), BasicFileAttributes.class);
+        return Objects.equals(now.fileKey(), identity) && now.size() == bytes;
+      } catch (NoSuchFileException e) {
+        return false;
+      }
+    }
+
+    /** Makes durable what was added. */
+    void sync() throws IOException {
+      channel.force(false);
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+  }
+}

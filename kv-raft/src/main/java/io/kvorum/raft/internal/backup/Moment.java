@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.StoreCorruptException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * A moment that was the same in all groups of a store. The package shows how a folder notes it.
+ *
+ * @param ts the timestamp up to which each group is restored
+ * @param firstTs the same for the first group of the nodes, which holds the routes
+ * @param groups names of the groups that held keys
+ */
+public record Moment(long ts, long firstTs, SortedSet<String> groups) {
+
+  public Moment {
+    groups = new TreeSet<>(groups);
+  }
+
+  /** Whether a folder holds backups of all groups of a store. */
+  public static boolean areIn(Path folder) {
+    return Files.exists(Moments.file(folder)) || Files.exists(Moments.note(folder).path());
+  }
+
+  /** Where the backups of the first group are. */
+  public static Path ofFirst(Path folder) {
+    return folder.resolve("first");
+  }
+
+  /** Where those of another group are. */
+  public static Path of(Path folder, String group) {
+    return folder.resolve("groups").resolve(group);
+  }
+
+  /**
+   * The newest one of a folder at or before a timestamp.
+   *
+   * @throws InvalidArgumentException if there is none
+   * @throws StoreCorruptException if the file that names them was changed
+   */
+  public static Moment newest(Path folder, long upTo) throws IOException {
+    return new Moments(folder).newest(upTo);
+  }
+
+  /** The timestamp of each group, by its folder of backups. */
+  Map<Path, Long> timestamps(Path folder) {
+    Map<Path, Long> timestamps = new TreeMap<>(Map.of(ofFirst(folder), firstTs));
+    groups.forEach(group -> timestamps.put(of(folder, group), ts));
+    return timestamps;
+  }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import java.util.zip.CRC32C;
+
+/**
+ * A short text file with a checksum, which is replaced as a whole. The package specifies the bytes.
+ *
+ * @param head its first line: kind and version
+ */
+record NoteFile(Path path, String head) {
+
+  /**
+   * Reads and decodes the lines between head and checksum; none if the file is missing.
+   *
+   * @throws StoreCorruptException if it was cut or changed
+   * @throws StoreFailedException if a later release has written it
+   */
+  <T> List<T> read(Function<String, T> decoder) throws IOException {
+    if (!Files.exists(path)) {
+      return List.of();
+    }
+    String text = Files.readString(path, ISO_8859_1);
+    String body = text.substring(0, text.lastIndexOf('\n', text.length() - 2) + 1);
+    if (body.isEmpty() || !text.equals(body + checksum(body) + "\n")) {
+      throw new StoreCorruptException(path + " was cut or changed", null);
+    } else if (!body.startsWith(head + "\n")) {
+      throw laterFormat(path);
+    }
+    try {
+      return body.lines().skip(1).map(decoder).toList();
+    } catch (IllegalArgumentException e) {
+      throw new StoreCorruptException(path + " is damaged: " + e.getMessage(), e);
+    }
+  }
+
+  /** Durable on return. */
+  void write(List<String> lines) throws IOException {
+    StringBuilder body = new StringBuilder(head).append('\n');
+    lines.forEach(line -> body.append(line).append('\n'));
+    DurableFiles.replace(path, (body + checksum(body.toString()) + "\n").getBytes(ISO_8859_1));
+  }
+
+  /** Splits a line at its first spaces; the last word is the rest of it. */
+  static String[] words(String line, int count) {
+    String[] words = line.split(" ", count);
+    if (words.length != count) {
+      throw new IllegalArgumentException("a line has fewer than " + count + " words");
+    }
+    return words;
+  }
+
+  static String checksum(String text) {
+    CRC32C crc = new CRC32C();
+    crc.update(text.getBytes(ISO_8859_1));
+    return Long.toHexString(crc.getValue());
+  }
+
+  static StoreFailedException laterFormat(Path file) {
+    return new StoreFailedException(
+        file
+            + " has a format that this release of Kvorum does not know; use the release that"
+            + " has written it, or a later one",
+        null);
+  }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Tells that a thread hangs in a folder of backups. That thread steps; any thread may ask. */
+final class Progress {
+
+  private static final Duration STALLED = Duration.ofSeconds(15);
+
+  private final Path folder;
+  private volatile long stepNanos;
+  private volatile boolean isWorking;
+
+  Progress(Path folder) {
+    this.folder = folder;
+  }
+
+  /** The thread begins a short piece of work. */
+  void step() {
+    stepNanos = Ticker.SYSTEM.nanos();
+    isWorking = true;
+  }
+
+  /** The thread waits for something else than the folder. */
+  void pause() {
+    isWorking = false;
+  }
+
+  Optional<KvException> stall() {
+    return stall(STALLED);
+  }
+
+  /** Present if a step has lasted longer than this. */
+  Optional<KvException> stall(Duration limit) {
+    return isWorking && Ticker.SYSTEM.nanos() - stepNanos > limit.toNanos()
+        ? Optional.of(
+            new UnavailableException(
+                "writing to "
+                    + folder
+                    + " has made no progress for "
+                    + limit.toSeconds()
+                    + " s; its disk may hang",
+                null))
+        : Optional.empty();
+  }
+}

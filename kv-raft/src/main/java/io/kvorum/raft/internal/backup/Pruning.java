@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.MvccStore;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.store.DirectoryLock;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Deletes the old backups of a folder, and the log files that only they need.
+ *
+ * <p>Invariant: the oldest backup that stays was read and found sound. Backups go before log files,
+ * so a crash leaves a sound folder.
+ */
+final class Pruning {
+
+  private Pruning() {}
+
+  /**
+   * Prunes each group as far as the moments since a timestamp allow. Returns the deleted backups.
+   */
+  static List<Path> ofAllGroups(Path folder, int keep, long since) throws IOException {
+    Moments moments = new Moments(folder);
+    Moment unused = moments.newest(MvccStore.LATEST); // refuses a folder whose end is lost
+    Map<Path, Long> needed = new HashMap<>();
+    for (Moment moment : moments.all()) {
+      if (moment.ts() <= since) {
+        needed.clear();
+      }
+      moment.timestamps(folder).forEach((group, ts) -> needed.merge(group, ts, Math::min));
+    }
+    List<Path> deleted = new ArrayList<>();
+    Map<Path, Long> oldest = new HashMap<>();
+    for (Path group : Moments.folders(folder)) {
+      deleted.addAll(ofGroup(group, keep, needed.getOrDefault(group, since)));
+      new RestorePlan(group)
+          .backups().stream()
+              .mapToLong(BackupNote::timestamp)
+              .min()
+              .ifPresent(ts -> oldest.put(group, Math.min(ts, needed.getOrDefault(group, ts))));
+    }
+    Moments.retain(
+        folder,
+        moment ->
+            moment.timestamps(folder).entrySet().stream()
+                .allMatch(group -> group.getValue() >= oldest.getOrDefault(group.getKey(), 0L)));
+    return deleted;
+  }
+
+  /** Keeps so many backups, and each moment since a timestamp. Returns the deleted backups. */
+  static List<Path> ofGroup(Path folder, int keep, long since) throws IOException {
+    try (DirectoryLock lock = Folders.awaitLock(folder)) {
+      CheckpointExport.deleteUnfinished(folder);
+      RestorePlan plan = new RestorePlan(folder);
+      List<BackupNote> backups = plan.backups();
+      int first =
+          Math.min(
+              backups.size() - keep, plan.base(since, any -> {}).map(backups::indexOf).orElse(-1));
+      while (first >= 0 && !plan.passes(backups.get(first), BackupNote::verify)) {
+        first--;
+      }
+      return first < 0 ? List.of() : deleteBefore(plan, backups.subList(first, backups.size()));
+    }
+  }
+
+  private static List<Path> deleteBefore(RestorePlan plan, List<BackupNote> kept)
+      throws IOException {
+    LogPosition oldest = kept.stream().map(BackupNote::position).min(Positions.ORDER).orElseThrow();
+    List<Path> deleted = new ArrayList<>();
+    for (Path backup : CheckpointExport.copies(plan.folder())) {
+      if (Positions.ORDER.compare(CheckpointExport.position(backup).orElseThrow(), oldest) < 0) {
+        CheckpointExport.retire(backup);
+        deleted.add(backup);
+      }
+    }
+    CheckpointExport.deleteUnfinished(plan.folder());
+    Set<LogFile> needed = new HashSet<>();
+    kept.forEach(backup -> plan.fileAfter(backup.position()).ifPresent(needed::add));
+    for (LogFile file : plan.files()) {
+      if (Positions.ORDER.compare(file.begin(), oldest) < 0 && !needed.contains(file)) {
+        DurableFiles.deleteTree(BackupBlobs.directory(file));
+        Files.delete(file.path());
+      }
+    }
+    return deleted;
+  }
+}

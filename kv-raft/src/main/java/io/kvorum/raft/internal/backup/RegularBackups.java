@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.DiskError;
+import io.kvorum.api.KvException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Adds a backup of everything to a folder from time to time. Each one is written by a thread of its
+ * own: that may take hours, and commits are kept meanwhile. After an error it tries again every few
+ * seconds.
+ *
+ * <p>One thread begins and ends them; any thread may ask.
+ */
+final class RegularBackups {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RegularBackups.class);
+
+  private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final String replica;
+  private final BackupSource source;
+  private final Path folder;
+  private final long everyNanos;
+  private final Cancellation cancel;
+  private final Progress progress;
+
+  private volatile long lastNanos;
+  private volatile long failedNanos;
+  private volatile boolean isBrokenOff;
+  private volatile @Nullable KvException problem;
+
+  // Of the thread that begins them.
+  private @Nullable Thread writer;
+
+  RegularBackups(
+      String replica, BackupSource source, Path folder, Duration every, Cancellation cancel) {
+    this.replica = replica;
+    this.source = source;
+    this.folder = folder;
+    this.everyNanos = every.toNanos();
+    this.cancel = cancel;
+    this.progress = new Progress(folder);
+  }
+
+  /** The newest one in the folder was written so long ago. */
+  void found(long ageNanos) {
+    lastNanos = Ticker.SYSTEM.nanos() - ageNanos;
+    problem = null;
+  }
+
+  /** Whether the next one should be there; it may be in the making. */
+  boolean isDue() {
+    return Ticker.SYSTEM.nanos() - lastNanos >= everyNanos;
+  }
+
+  /** The reason why the last try has failed; empty if it has not. */
+  Optional<KvException> problem() {
+    return Optional.ofNullable(problem);
+  }
+
+  Progress progress() {
+    return progress;
+  }
+
+  /** Begins one if it is due, unless one is being written. */
+  void follow() {
+    boolean isWriting = writer != null && writer.isAlive();
+    boolean rests = problem != null && Ticker.SYSTEM.nanos() - failedNanos < AGAIN_NANOS;
+    if (isDue() && !isWriting && !rests) {
+      Thread next = Threads.create("kvorum-" + replica + "-backup-all", this::write);
+      next.start();
+      writer = next;
+    }
+  }
+
+  private void write() {
+    try {
+      CheckpointExport.Source checkpoint = source.open();
+      progress.step();
+      Backup unused = Backups.write(checkpoint, folder, this::isCancelled);
+      lastNanos = Ticker.SYSTEM.nanos();
+      problem = null;
+    } catch (RuntimeException e) {
+      if (!isCancelled()) {
+        tell(e);
+      }
+    } finally {
+      progress.pause();
+    }
+  }
+
+  private boolean isCancelled() {
+    progress.step();
+    return isBrokenOff || cancel.isCancelled();
+  }
+
+  private void tell(RuntimeException e) {
+    String what = "no backup of everything was added to " + folder + ": " + DiskError.reason(e);
+    if (problem == null) {
+      LOG.warn("{}: {}", replica, what);
+    }
+    failedNanos = Ticker.SYSTEM.nanos();
+    problem = e instanceof KvException known ? known : new KvException(what, e);
+  }
+
+  /** Breaks off the one that is being written, and waits until the folder is free. */
+  void breakOff() {
+    Thread last = writer;
+    if (last != null) {
+      isBrokenOff = true;
+      try {
+        last.join();
+      } catch (InterruptedException e) {
+        throw new IllegalStateException("nobody interrupts this thread", e);
+      }
+      isBrokenOff = false;
+    }
+  }
+}

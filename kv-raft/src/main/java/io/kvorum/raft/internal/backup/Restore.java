@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Commit;
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.SnapshotFormatException;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.blob.BlobStore;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Fills an empty store from a backup, and a directory with the parts that the store refers to. */
+public final class Restore {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Restore.class);
+
+  private Restore() {}
+
+  /**
+   * Fills the store.
+   *
+   * @param parts gets the bytes of large values that are kept beside the log
+   * @param source a folder of backups, one backup of it, or a file with a backup stream
+   * @param upTo the last commit timestamp that is wanted; {@link MvccStore#LATEST} for everything.
+   *     Only a folder has more than one moment
+   * @return the last commit that the store holds now
+   * @throws InvalidArgumentException if there is no backup, or none that is old enough
+   * @throws StoreCorruptException if a file was cut, changed or lost, naming it; or if the commits
+   *     before the wanted one are not in the folder
+   */
+  public static Commit fill(CheckpointableStore store, BlobStore parts, Path source, long upTo) {
+    boolean isFolder = Files.isDirectory(source) && !BackupNote.isBackup(source);
+    if (!isFolder && upTo != MvccStore.LATEST) {
+      throw new InvalidArgumentException(
+          source + " is a single backup, of one moment; name the folder to choose another moment");
+    }
+    if (isFolder) {
+      fromFolder(store, parts, source, upTo, false);
+    } else if (Files.isDirectory(source)) {
+      BackupNote backup = BackupNote.read(source);
+      backup.verifyStore();
+      store.installCheckpoint(backup.database());
+      fillParts(store, parts, source, backup);
+    } else {
+      stream(store, parts, source);
+    }
+    return new Commit(store.lastCommitTs(), store.appliedPosition());
+  }
+
+  /**
+   * Fills the store of one of several groups, up to a moment that was noted for all of them.
+   *
+   * @param source its folder of backups
+   * @throws StoreCorruptException as {@link #fill}, and if the folder ends before the moment:
+   *     another group may have the rest of a transaction
+   */
+  public static Commit fillOneOfAll(
+      CheckpointableStore store, BlobStore parts, Path source, long moment) {
+    fromFolder(store, parts, source, moment, true);
+    return new Commit(store.lastCommitTs(), store.appliedPosition());
+  }
+
+  private static void fromFolder(
+      CheckpointableStore store, BlobStore parts, Path folder, long upTo, boolean isOfAll) {
+    try {
+      RestorePlan plan = new RestorePlan(folder);
+      BackupNote base = plan.base(upTo, BackupNote::verifyStore).orElseThrow(() -> noBase(plan));
+      store.installCheckpoint(base.database());
+      RestorePlan.Walk walk;
+      try (LogReplay replay = new LogReplay(store, upTo)) {
+        walk = plan.walk(base, (file, entry) -> replay.add(entry));
+        replay.finish();
+      }
+      if (!walk.isStopped() && store.lastCommitTs() != upTo) {
+        Optional<String> missing =
+            isOfAll ? Optional.of(beforeMoment(walk, upTo)) : gapBefore(walk, upTo);
+        if (missing.isPresent()) {
+          throw refusal(plan, missing.get());
+        }
+      }
+      fillParts(store, parts, folder, base);
+      plan.damaged().values().forEach(damage -> LOG.warn("restored in spite of this: {}", damage));
+    } catch (IOException e) {
+      throw Folders.unreadable(folder, e);
+    }
+  }
+
+  private static String beforeMoment(RestorePlan.Walk walk, long moment) {
+    return walk.damage().orElse(walk.ends())
+        + "; the moment of all groups is "
+        + CommitTimes.describe(moment);
+  }
+
+  /* The end of a span restores by timestamp, and by time: the last tick of a millisecond. */
+  private static Optional<String> gapBefore(RestorePlan.Walk walk, long upTo) {
+    long end = walk.end().timestamp();
+    boolean isInSpan = upTo <= end || upTo == LogTime.ofMillis(LogTime.millisOf(end) + 1) - 1;
+    return isInSpan ? Optional.empty() : walk.gap();
+  }
+
+  private static RuntimeException noBase(RestorePlan plan) {
+    if (!plan.damaged().isEmpty()) {
+      return refusal(plan, "no sound backup in " + plan.folder() + " is old enough");
+    } else if (plan.backups().isEmpty()) {
+      return new InvalidArgumentException("there is no backup in " + plan.folder());
+    }
+    return new InvalidArgumentException(
+        "the oldest backup in "
+            + plan.folder()
+            + " is of "
+            + plan.backups().get(0).backup().time()
+            + "; an earlier moment cannot be restored");
+  }
+
+  private static StoreCorruptException refusal(RestorePlan plan, String why) {
+    List<String> reasons = new ArrayList<>(plan.damaged().values());
+    reasons.add(why);
+    return new StoreCorruptException(
+        String.join("; ", reasons) + ". kv check prints the times that can be restored", null);
+  }
+
+  private static void fillParts(
+      CheckpointableStore store, BlobStore parts, Path source, BackupNote base) {
+    Set<Blob> wanted = new LinkedHashSet<>();
+    long unused = BlobReads.visit(store, wanted::add);
+    Set<Blob> lost = new HashSet<>();
+    try {
+      List<Path> directories = BackupBlobs.in(source);
+      for (Blob part : wanted) {
+        Optional<byte[]> content = BackupBlobs.find(part, directories);
+        if (content.isPresent()) {
+          parts.store(part, ByteBuffer.wrap(content.get()));
+        } else if (base.lostParts().contains(part.sha256())) {
+          lost.add(part);
+        } else {
+          throw BackupBlobs.missing(part, directories);
+        }
+      }
+    } catch (IOException e) {
+      throw Folders.unreadable(source, e);
+    }
+    if (!lost.isEmpty()) {
+      LOG.warn("the restored store {}", BackupBlobs.lacking(BlobReads.keys(store, lost)));
+    }
+  }
+
+  private static void stream(CheckpointableStore store, BlobStore parts, Path file) {
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(file), 1 << 16)) {
+      BackupStream.read(in, store, parts);
+    } catch (SnapshotFormatException e) {
+      throw new StoreCorruptException(
+          "the backup " + file + " is refused: " + e.getMessage() + "; use another one", e);
+    } catch (IOException e) {
+      throw new KvException("the backup cannot be read: " + DiskError.reason(e), e);
+    }
+  }
+}

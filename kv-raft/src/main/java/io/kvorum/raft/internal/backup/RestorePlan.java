@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells which backup and which log files of a folder restore a moment. Restore, check, prune and
+ * the writers all go by it. One thread.
+ *
+ * <p>Invariants: (1) a moment is restored from the last sound backup, in the order of histories and
+ * timestamps, that is not after it. (2) Commits that end before the moment restore it only if the
+ * folder knows of no later ones.
+ */
+final class RestorePlan {
+
+  private final Path folder;
+  private final List<BackupNote> backups = new ArrayList<>();
+  private final SortedMap<Path, String> damaged = new TreeMap<>();
+  private final List<LogRun> runs = new ArrayList<>();
+  private final List<LogFile> files;
+
+  /** Reads the names and notes of a folder. The end comes first: a writer notes it last. */
+  RestorePlan(Path folder) throws IOException {
+    this.folder = folder;
+    NoteFile end = LogRun.file(folder);
+    try {
+      runs.addAll(end.read(LogRun::decode));
+    } catch (StoreCorruptException e) {
+      damaged.put(end.path(), String.valueOf(e.getMessage()));
+    }
+    for (Path path : CheckpointExport.copies(folder)) {
+      try {
+        backups.add(BackupNote.read(path));
+      } catch (StoreCorruptException e) {
+        damaged.put(path, String.valueOf(e.getMessage()));
+      }
+    }
+    backups.sort(
+        Comparator.comparingLong((BackupNote backup) -> backup.history().beginTs())
+            .thenComparingLong(BackupNote::timestamp)
+            .thenComparing(BackupNote::position, Positions.ORDER));
+    files = LogFile.in(folder);
+  }
+
+  Path folder() {
+    return folder;
+  }
+
+  /** The backups that are not known to be damaged, the oldest first. */
+  List<BackupNote> backups() {
+    return List.copyOf(backups);
+  }
+
+  /** The backups and notes that are known to be damaged, each with its damage. */
+  SortedMap<Path, String> damaged() {
+    return damaged;
+  }
+
+  List<LogRun> runs() {
+    return runs;
+  }
+
+  List<LogFile> files() {
+    return files;
+  }
+
+  /** Checks a backup. If that throws StoreCorruptException, the plan goes on without it. */
+  boolean passes(BackupNote backup, Consumer<BackupNote> check) {
+    try {
+      check.accept(backup);
+      return true;
+    } catch (StoreCorruptException e) {
+      backups.remove(backup);
+      damaged.put(backup.path(), String.valueOf(e.getMessage()));
+      return false;
+    }
+  }
+
+  /** The backup from which a moment is restored, among those that pass a check. */
+  Optional<BackupNote> base(long ts, Consumer<BackupNote> check) {
+    for (int i = backups.size() - 1; i >= 0; i--) {
+      BackupNote backup = backups.get(i);
+      if (backup.timestamp() <= ts && passes(backup, check)) {
+        return Optional.of(backup);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** The only file in which the entry after a position can be. */
+  Optional<LogFile> fileAfter(LogPosition position) {
+    return files.stream()
+        .filter(file -> Positions.leadsTo(file.begin(), position))
+        .reduce((earlier, later) -> later);
+  }
+
+  /** Shows the kept entries after a backup, until they end or the visitor refuses one. */
+  Walk walk(BackupNote base, LogFile.Visitor visitor) throws IOException {
+    Walk walk = new Walk(base, visitor);
+    walk.run();
+    return walk;
+  }
+
+  /** The way from a backup through the log files. */
+  final class Walk {
+
+    private final BackupNote base;
+    private final LogFile.Visitor visitor;
+    private LogPosition position;
+    private long timestamp;
+    private boolean isStopped;
+    private Path lastRead;
+    private @Nullable String damage;
+    private boolean isEndUnknown;
+
+    private Walk(BackupNote base, LogFile.Visitor visitor) {
+      this.base = base;
+      this.visitor = visitor;
+      this.position = base.position();
+      this.timestamp = base.timestamp();
+      this.lastRead = base.path();
+    }
+
+    private void run() throws IOException {
+      Optional<LogFile> next = fileAfter(position);
+      while (next.isPresent() && !isStopped) {
+        LogFile file = next.get();
+        judge(file, file.read(this::visit));
+        next = fileAfter(position).filter(other -> !other.equals(file));
+      }
+      if (isStopped) {
+        damage = null;
+      } else if (damage == null && isCutShort()) {
+        damage =
+            ends()
+                + ", but later commits were kept: it was cut, or "
+                + LogFile.at(folder, position).path()
+                + " is lost";
+      }
+    }
+
+    private boolean visit(LogFile file, LogReplay.Entry entry) throws IOException {
+      if (entry.position().index() <= position.index()) {
+        return Positions.leadsTo(entry.position(), position);
+      }
+      isStopped = !visitor.visit(file, entry);
+      if (!isStopped) {
+        position = entry.position();
+        timestamp = timestampAfter(entry);
+        lastRead = file.path();
+      }
+      return !isStopped;
+    }
+
+    /* Exact at a noted end. Elsewhere it may be some ticks high: a refused request takes none. */
+    private long timestampAfter(LogReplay.Entry entry) {
+      long ts = timestamp;
+      ByteString bytes = entry.command();
+      if (bytes != null) {
+        Command command = Commands.decode(bytes);
+        for (Request request : command.requests()) {
+          long atLeast = request instanceof Request.Clock clock ? clock.atLeast() : 0;
+          ts = Math.max(ts + 1, Math.max(atLeast, command.clockHint()));
+        }
+      }
+      for (LogRun run : runs) {
+        if (run.end().position().equals(entry.position())) {
+          return run.end().timestamp();
+        }
+      }
+      return ts;
+    }
+
+    /* Behind a noted end, a power loss may have left any bytes. */
+    private void judge(LogFile file, LogFile.End end) {
+      boolean isNoted =
+          end.version() != 1
+              && runs.stream().anyMatch(run -> Positions.leadsTo(run.begin(), file.begin()));
+      isEndUnknown = !isNoted && end.version() > 1 && end.last().equals(position);
+      damage =
+          end.isDamaged() && (!isNoted || isCutShort())
+              ? ends() + ": the log file " + file.path() + " is damaged at offset " + end.bytes()
+              : null;
+    }
+
+    private boolean isCutShort() {
+      return runs.stream().anyMatch(run -> run.goesOnAfter(position));
+    }
+
+    /** The last entry that was taken. */
+    Commit end() {
+      return new Commit(timestamp, position);
+    }
+
+    /** Whether the visitor has refused an entry. */
+    boolean isStopped() {
+      return isStopped;
+    }
+
+    /** Says where it has ended, for a message. */
+    String ends() {
+      return lastRead + " ends at " + CommitTimes.describe(timestamp);
+    }
+
+    /** The reason why it has ended before the last commit that was kept. */
+    Optional<String> damage() {
+      return Optional.ofNullable(damage);
+    }
+
+    /** The reason why its end is not the newest state of the folder; empty if it is. */
+    Optional<String> gap() {
+      return damage()
+          .or(
+              () ->
+                  later()
+                      .map(
+                          path ->
+                              ends()
+                                  + ", and "
+                                  + path
+                                  + " is of a later time: the commits in between are missing"))
+          .or(
+              () ->
+                  isEndUnknown
+                      ? Optional.of(
+                          ends()
+                              + ", and later commits may be lost: "
+                              + LogRun.file(folder).path()
+                              + " is missing or damaged")
+                      : Optional.empty());
+    }
+
+    private Optional<Path> later() {
+      NavigableMap<LogPosition, Path> known = new TreeMap<>(Positions.ORDER);
+      runs.forEach(run -> known.put(run.end().position(), LogRun.file(folder).path()));
+      files.forEach(file -> known.put(file.begin(), file.path()));
+      damaged
+          .keySet()
+          .forEach(path -> CheckpointExport.position(path).ifPresent(at -> known.put(at, path)));
+      return backups.stream()
+          .skip(backups.indexOf(base) + 1L)
+          .map(BackupNote::path)
+          .findFirst()
+          .or(() -> Optional.ofNullable(known.higherEntry(position)).map(Map.Entry::getValue));
+    }
+  }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Backups of the replicated key space: taken while a replica runs, and restored into a new group.
+ *
+ * <p>A folder of backups holds:
+ *
+ * <pre>
+ *   checkpoint-TERM_INDEX/     a backup: everything up to this position of the log
+ *     MANIFEST                 sizes and hashes of all files, see CheckpointManifest
+ *     BACKUP                   its last commit, its history, and the large values that it lacks
+ *     store/...                the store's files; table files that two backups share are one file
+ *     parts/SHA-256            bytes of large values that the store refers to; shared, too
+ *   log/log-TERM_INDEX         what was committed after this position
+ *   log/log-TERM_INDEX.parts/  bytes of large values that these commits refer to
+ *   END                        how far the log files were durable
+ *   LOCK, log/LOCK             held while a replica writes into the folder, or keeps commits there
+ *   unfinished-.../            being written, or left by a crash; the next backup deletes it
+ * </pre>
+ *
+ * <p>The notes are ASCII, with decimal numbers. A reader skips lines of {@code BACKUP} that it does
+ * not know; 0.2 writes only the first two.
+ *
+ * <pre>
+ *   BACKUP   := "kvorum-backup 1\n" "commit " timestamp "\n" "history " history "\n"
+ *               { "lost-part " sha256 "\n" } { "lost-key " hex "\n" }
+ *   END      := "kvorum-end 1\n" { run "\n" } checksum "\n"
+ *   run      := term " " index " " term " " index " " timestamp " " history
+ *   history  := uuid " " uuid " " timestamp
+ *   checksum := CRC32C of all text before it, in hexadecimal
+ * </pre>
+ *
+ * A run is a chain of log files: the position after which it begins, and its last durable position
+ * and timestamp. {@code END} is replaced after each fsync of the log. A history is the first and
+ * the last id of the group's {@link io.kvorum.fsm.interpret.Lineage}, and the timestamp at which
+ * the last one began. All three are zero below feature level 3.
+ *
+ * <p>The format of a log file, version 2. Numbers are big-endian.
+ *
+ * <pre>
+ *   file  := "KVLOG 2\n" term(u64) index(i64) crc entry*
+ *   entry := length(i32) term(u64) index(i64) crc command crc
+ *   crc   := u32, CRC32C of its head or entry up to itself, without an earlier crc
+ * </pre>
+ *
+ * {@code command} has {@code length} bytes, as {@link io.kvorum.fsm.wire} specifies them; -1 is an
+ * entry without one. Indexes rise by one. A file goes on where the one before it ends, and then its
+ * name says that position. A run must reach its noted end. Beyond that, entries count as far as
+ * they verify: there the writer was stopped. Version 1 lacks the first crc of an entry, and has no
+ * {@code END}. Such a file is read, and continued by a new one.
+ *
+ * <p><b>Who may write.</b> The newest history in the notes owns the folder. A group may write if it
+ * is in that history, or in a later one with the same first id and a higher term. So a position
+ * names one entry in the whole folder. Backups without an id are compared by timestamps and
+ * positions.
+ *
+ * <p>A folder of a store over several groups holds a folder as above for each of them, and the
+ * moments to which all can be restored together:
+ *
+ * <pre>
+ *   first/          of the first group of the nodes, which holds the routes
+ *   groups/NAME/    of each other group
+ *   MOMENTS         "kvorum-moments 1\n" and a line for each moment, the oldest first
+ *   NEWEST          "kvorum-newest 1\n" timestamp " " [ name { "," name } ] "\n" checksum "\n":
+ *                   the last moment, and the groups without routes that were left out then
+ *   LOCK            held while these two are written
+ *
+ *   line := time " " timestamp " " timestamp of the first group " " name { "," name } " " crc "\n"
+ * </pre>
+ *
+ * {@code crc} is the CRC32C of the line up to itself, in hexadecimal. The last line may end early:
+ * there its writer was stopped. Each moment is a cut, see {@code io.kvorum.raft.internal.shard}:
+ * what was decided before it is committed in all groups, and no group commits at or below it later.
+ * So a transaction that is still prepared there was never decided, and a restore aborts it.
+ *
+ * <p>A backup as a stream is a snapshot stream, see {@code io.kvorum.store.snapshot}. If the store
+ * refers to bytes of large values, they come first:
+ *
+ * <pre>
+ *   stream := ("KVPARTS1" part* 0(u8))? snapshot stream
+ *   part   := 1(u8) sha256(32) length(u32) bytes
+ * </pre>
+ *
+ * <p><b>Restoring to a timestamp.</b> The sound backups are ordered by history, then by timestamp.
+ * The last one that is not above the timestamp is installed. The commands of the log files behind
+ * it are then carried out as a replica does it, up to the timestamp. The same entries on the same
+ * content give the same bytes (invariant T3 of {@link io.kvorum.fsm.interpret}), so the result is
+ * the state of that moment.
+ *
+ * <p><b>What is not in a backup</b>: the members of the group, what replicas have promised each
+ * other, and the node-local stores. The restored directory is that of a group of one, which other
+ * replicas join. Its log goes on in a term that no replica of the old group can have reached, taken
+ * from the clock. So an old directory that meets the new group is found to hold another log, and
+ * stops. Sessions and locks of the old group are in a backup, and end by the time of the new log,
+ * as they do when their owners are gone.
+ */
+@NullMarked
+package io.kvorum.raft.internal.backup;
+
+import org.jspecify.annotations.NullMarked;

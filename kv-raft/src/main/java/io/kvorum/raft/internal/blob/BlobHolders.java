@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.blob;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiFunction;
+
+/**
+ * Finds out whether enough replicas hold the large values of a group.
+ *
+ * @param ask asks any replica, this one included
+ */
+public record BlobHolders(BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask) {
+
+  /**
+   * Completes when a majority of the voters holds what the log refers to up to an entry; fails with
+   * an {@link UnavailableException} if it does not.
+   *
+   * @param upload whose blobs count; 0: all
+   */
+  public CompletableFuture<Void> check(Voters voters, long index, long upload) {
+    Set<String> all = new TreeSet<>(voters.current());
+    all.addAll(voters.previous());
+    Set<String> holders = ConcurrentHashMap.newKeySet();
+    SortedMap<String, String> failures = new ConcurrentSkipListMap<>();
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    List<CompletableFuture<?>> asked = new ArrayList<>();
+    for (String voter : all) {
+      asked.add(
+          ask.apply(voter, new PeerRequest.HoldsBlobs(index, upload))
+              .handle(
+                  (answer, error) -> {
+                    if (answer instanceof PeerAnswer.Done) {
+                      holders.add(voter);
+                    } else {
+                      failures.put(
+                          voter, error == null ? answer.toString() : CompletionCause.reason(error));
+                    }
+                    return voters.isMajority(holders) && end.complete(null);
+                  }));
+    }
+    CompletableFuture<Boolean> unused =
+        CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+            .thenApply(
+                nothing ->
+                    end.completeExceptionally(
+                        new UnavailableException(
+                            "no majority of "
+                                + all
+                                + " holds all bytes of large values yet: "
+                                + failures,
+                            null)));
+    return end;
+  }
+}

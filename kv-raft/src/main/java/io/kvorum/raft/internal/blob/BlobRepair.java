@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.blob;
+
+import io.kvorum.api.TryLaterException;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/*
+ * Implementation notes. When may a file go? A blob is wanted if the store of a group refers to it, or
+ * if somebody is writing a value with it and was told that it is here. The second kind is not in any
+ * store yet, and no clock tells how long a writer may take: it may have been paused. But a value begins
+ * with an entry of the log, before its first blob is sent. So a round of deletion
+ *
+ *   1. begins to remember what is stored from now on: that stays,
+ *   2. catches up with each group: all values whose blobs were stored before have begun by now,
+ *   3. reads what the stores refer to. If one of those values is still being written, the round ends.
+ *
+ * A blob that was stored before, and that no store refers to, is then wanted by nobody. A range of
+ * keys may move from one group to another between two looks: it is in the new group before it leaves
+ * the old one, so a second look that begins after the first has ended finds it. That look comes a while
+ * later, which also leaves time to replicas that hold an older state and read here what they lack.
+ */
+
+/**
+ * Keeps the blobs on this node in step with the stores of its groups: fetches those that are
+ * missing, and deletes those that nobody wants any more. It has a thread of its own.
+ */
+public final class BlobRepair implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BlobRepair.class);
+
+  /** Looks take this fraction of the time at most, however many blobs there are. */
+  private static final int REST = 20;
+
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
+  private static final int FAILURES = 3;
+  private static final long CLOSE_MILLIS = 10_000;
+
+  private final BlobStore store;
+  private final BlobReaders readers;
+  private final Supplier<Set<String>> groups;
+  private final long fetchNanos;
+  private final long deleteNanos;
+  private final Map<String, BlobUser> users = new ConcurrentHashMap<>();
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private final Semaphore woken = new Semaphore(0);
+  private final Thread thread;
+
+  // Of the thread.
+  private Set<String> unwanted = Set.of(); // by the first look of a round
+  private Set<String> closedBefore = Set.of();
+  private long lookingNanos; // in this turn
+  private long lookedNanos; // when that began, or the last round ended
+
+  /**
+   * @param groups names of all groups that have data on this node, open or not
+   * @param fetchEvery the pause between two searches for missing blobs
+   * @param deleteAfter the pause between the two looks of a round of deletion, and between rounds
+   */
+  public BlobRepair(
+      String node,
+      BlobStore store,
+      BlobReaders readers,
+      Supplier<Set<String>> groups,
+      Duration fetchEvery,
+      Duration deleteAfter) {
+    this.store = store;
+    this.readers = readers;
+    this.groups = groups;
+    this.fetchNanos = fetchEvery.toNanos();
+    this.deleteNanos = deleteAfter.toNanos();
+    this.lookedNanos = Ticker.SYSTEM.nanos() - deleteNanos;
+    this.thread = Threads.create("kvorum-" + node + "-parts", this::run);
+  }
+
+  /** Begins; once. */
+  public void start() {
+    thread.start();
+  }
+
+  /** Takes care of the blobs of a group from now on. */
+  public void add(String group, BlobUser user) {
+    users.put(group, user);
+  }
+
+  /** The store of the group is about to be closed. While it has data, no blob is deleted. */
+  public void remove(String group) {
+    users.remove(group);
+  }
+
+  /** Has the next search for missing blobs begin soon. */
+  public void wake() {
+    woken.release();
+  }
+
+  private void run() {
+    boolean isOpen = true;
+    while (isOpen) {
+      lookingNanos = 0;
+      users.values().forEach(user -> attempt(() -> fetchMissing(user)));
+      attempt(this::deleteUnwanted);
+      long pause = Math.min(fetchNanos, deleteNanos);
+      isOpen = rest(lookingNanos) && doze(Math.max(pause, REST * lookingNanos));
+    }
+  }
+
+  /* Counts the time that it takes, without what somebody else is waited for. */
+  private long look(BlobUser user, Consumer<Blob> visitor) {
+    long begin = Ticker.SYSTEM.nanos();
+    try {
+      return user.visit(visitor);
+    } finally {
+      lookingNanos += Ticker.SYSTEM.nanos() - begin;
+    }
+  }
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  /* Another replica may be away, or a store was just closed. Nobody was promised anything. */
+  private static void attempt(Step step) {
+    try {
+      step.run();
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("parts of large values are looked at again later", e);
+    }
+  }
+
+  /* Returns whether it goes on. */
+  private boolean rest(long nanos) {
+    try {
+      return !closing.await(nanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      return false;
+    }
+  }
+
+  /* The same, but it may be woken. */
+  private boolean doze(long nanos) {
+    try {
+      if (woken.tryAcquire(nanos, TimeUnit.NANOSECONDS)) {
+        woken.drainPermits();
+      }
+      return closing.getCount() > 0;
+    } catch (InterruptedException e) {
+      return false;
+    }
+  }
+
+  // ---- what is missing -------------------------------------------------------------------------
+
+  private Set<Blob> missing(BlobUser user) {
+    Set<Blob> missing = new LinkedHashSet<>();
+    long unused =
+        look(
+            user,
+            blob -> {
+              if (!store.has(blob)) {
+                missing.add(blob);
+              }
+            });
+    return missing;
+  }
+
+  private void fetchMissing(BlobUser user) {
+    int failures = 0;
+    for (Blob blob : user.backlog().begin(() -> missing(user))) {
+      long begin = Ticker.SYSTEM.nanos();
+      try {
+        user.backlog().settle(blob, user.fetch(blob, Deadline.after(FETCH_TIMEOUT)));
+        failures = 0;
+      } catch (TryLaterException e) {
+        LOG.debug("a part of a large value is fetched later", e);
+        failures++;
+      }
+      // It leaves half of the disk and of the network to others, unless the replica is waited for.
+      if (failures == FAILURES
+          || !rest(user.backlog().isAwaited() ? 0 : Ticker.SYSTEM.nanos() - begin)) {
+        return;
+      }
+    }
+  }
+
+  // ---- what nobody wants -----------------------------------------------------------------------
+
+  private void deleteUnwanted() throws IOException {
+    long now = Ticker.SYSTEM.nanos();
+    if (now - lookedNanos < deleteNanos || store.isEmpty()) {
+      return;
+    }
+    if (unwanted.isEmpty()) {
+      store.beginRound();
+      Optional<long[]> wanted = wanted();
+      if (wanted.isPresent()) {
+        unwanted = store.find(hash -> !isIn(wanted.get(), hash));
+        lookedNanos = Ticker.SYSTEM.nanos(); // who has begun to read by now may have seen more
+      }
+    } else if (!readers.keepAllSince(lookedNanos)) {
+      Optional<long[]> wanted = wanted();
+      if (wanted.isPresent()) {
+        for (String hash : unwanted) {
+          boolean unused = !isIn(wanted.get(), hash) && store.delete(hash);
+        }
+        unwanted = Set.of();
+        lookedNanos = now;
+      }
+    }
+  }
+
+  /*
+   * The first digits of the hashes of all blobs that stores refer to or readers keep, rising; empty if that cannot
+   * be told now. Two blobs with the same first digits would only keep one of them for longer.
+   */
+  private Optional<long[]> wanted() {
+    Map<String, BlobUser> all = Map.copyOf(users);
+    Set<String> closed = new TreeSet<>(groups.get());
+    closed.removeAll(all.keySet());
+    if (!closed.equals(closedBefore)) {
+      closedBefore = closed;
+      if (!closed.isEmpty()) {
+        LOG.info(
+            "no bytes of large values are deleted while {}, with data on this node, is not open",
+            closed);
+      }
+    }
+    if (!closed.isEmpty()) {
+      return Optional.empty(); // who knows what they refer to
+    }
+    LongStream.Builder wanted = LongStream.builder();
+    for (BlobUser user : all.values()) {
+      long begun = user.catchUp(Deadline.after(CATCH_UP_TIMEOUT));
+      if (look(user, blob -> wanted.add(BlobReaders.digits(blob.sha256()))) <= begun) {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(LongStream.concat(wanted.build(), readers.kept()).sorted().toArray());
+  }
+
+  private static boolean isIn(long[] wanted, String sha256) {
+    return Arrays.binarySearch(wanted, BlobReaders.digits(sha256)) >= 0;
+  }
+
+  @Override
+  public void close() {
+    closing.countDown();
+    wake();
+    try {
+      thread.join(CLOSE_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.blob;
+
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads blobs: from this node, or from another one if this one lacks them or has them damaged.
+ * Thread-safe.
+ */
+public final class BlobSource {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BlobSource.class);
+  private static final long ANSWER_MILLIS = 30_000;
+
+  private final NodeBlobs node;
+  private final boolean keeps;
+  private final Supplier<Set<String>> others;
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+
+  /**
+   * @param keeps whether what a read gets from another node stays here
+   * @param others the other nodes that may have them, by name
+   * @param ask asks one of them
+   */
+  public BlobSource(
+      NodeBlobs node,
+      boolean keeps,
+      Supplier<Set<String>> others,
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask) {
+    this.node = node;
+    this.keeps = keeps;
+    this.others = others;
+    this.ask = ask;
+  }
+
+  /**
+   * What the other nodes have answered.
+   *
+   * @param content null: nobody gave it
+   * @param isLost whether all have answered that they lack it
+   * @param why nobody gave it
+   */
+  private record Answer(byte @Nullable [] content, boolean isLost, String why) {
+
+    UnavailableException failure() {
+      return new UnavailableException(
+          "a part of a large value is not on this node, and the others did not give it: " + why,
+          null);
+    }
+  }
+
+  /**
+   * The bytes of a blob. Waits for the disk, and for the network if the blob is not here.
+   *
+   * @throws UnavailableException if no node that answers has it
+   */
+  public byte[] read(Blob blob, Deadline deadline) {
+    byte[] here = node.store().read(blob);
+    if (here != null) {
+      return here;
+    }
+    Answer answer = askOthers(blob, deadline);
+    byte[] content = answer.content();
+    if (content == null) {
+      throw answer.failure();
+    } else if (keeps && !node.reserve().isLow()) {
+      try {
+        node.store().store(blob, ByteBuffer.wrap(content));
+      } catch (StoreFailedException e) { // perhaps the reason why it is not here
+        LOG.warn("a part of a large value was read elsewhere, and not stored here", e);
+      }
+    }
+    return content;
+  }
+
+  /**
+   * The bytes of a blob, for a backup; empty if every member has answered that it lacks them.
+   *
+   * @throws UnavailableException if a member that may have them did not answer
+   */
+  public Optional<byte[]> find(Blob blob, Deadline deadline) {
+    byte[] here = node.store().read(blob);
+    if (here != null) {
+      return Optional.of(here);
+    }
+    Answer answer = askOthers(blob, deadline);
+    if (answer.content() == null && !answer.isLost()) {
+      throw answer.failure();
+    }
+    return Optional.ofNullable(answer.content());
+  }
+
+  /** Whether this node has a file for the blob; it may be damaged. */
+  public boolean has(Blob blob) {
+    return node.store().has(blob);
+  }
+
+  /**
+   * Gets a blob from another node, and stores it here.
+   *
+   * @return false if it is lost: every member has answered that it lacks it
+   * @throws UnavailableException if somebody who may have it did not answer
+   * @throws DiskFullException if there is no room for it
+   */
+  public boolean fetch(Blob blob, Deadline deadline) {
+    node.reserve().check();
+    Answer answer = askOthers(blob, deadline);
+    byte[] content = answer.content();
+    if (content != null) {
+      node.store().store(blob, ByteBuffer.wrap(content));
+    } else if (!answer.isLost()) {
+      throw answer.failure();
+    }
+    return content != null;
+  }
+
+  private Answer askOthers(Blob blob, Deadline deadline) {
+    SortedMap<String, String> failures = new TreeMap<>();
+    Set<String> asked = others.get();
+    int without = 0;
+    for (String member : asked) {
+      // A silent member leaves time for those after it.
+      long shareMillis = deadline.remainingMillis() / (asked.size() - failures.size());
+      try {
+        PeerAnswer answer =
+            ask.apply(member, new PeerRequest.FetchBlob(blob))
+                .orTimeout(Math.max(1, Math.min(shareMillis, ANSWER_MILLIS)), TimeUnit.MILLISECONDS)
+                .join();
+        if (!(answer instanceof PeerAnswer.BlobIs found)) {
+          failures.put(member, answer.toString());
+        } else if (found.content().isEmpty()) {
+          failures.put(member, "the part is not here");
+          without++;
+        } else {
+          byte[] content = found.content().toByteArray();
+          NodeBlobs.compare(blob, ByteBuffer.wrap(content));
+          return new Answer(content, false, "");
+        }
+      } catch (CompletionException e) {
+        failures.put(member, CompletionCause.reason(e));
+      } catch (StoreCorruptException e) {
+        failures.put(member, String.valueOf(e.getMessage()));
+      }
+    }
+    // A majority once had it. After lost disks or new members, a single one may be left with it.
+    return new Answer(null, without == asked.size(), failures.toString());
+  }
+}

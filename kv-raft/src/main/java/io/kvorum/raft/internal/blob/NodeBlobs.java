@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.blob;
+
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.submit.DiskReserve;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+
+/**
+ * The blobs of large values on one node, for all its groups.
+ *
+ * @param budget of the blobs that this node has in memory for its callers
+ * @param turns of those that it stores at the same time: more would gain nothing, and be in the way
+ *     of others
+ * @param unanswered how many blobs were sent to a node that it has not answered, by its name
+ * @param readers have large values open
+ * @param reserve guards the disk
+ * @param threads may wait for the disk
+ * @param activity tells whether the node has other things to do
+ */
+public record NodeBlobs(
+    BlobStore store,
+    BlobBudget budget,
+    BlobBudget turns,
+    Map<String, Integer> unanswered,
+    BlobReaders readers,
+    DiskReserve reserve,
+    ExecutorService threads,
+    Activity activity)
+    implements AutoCloseable {
+
+  private static final int UNANSWERED = 2;
+  private static final int THREADS = 2;
+  private static final long CLOSE_SECONDS = 10;
+
+  /**
+   * Opens the blobs in a directory, which is made if it is missing.
+   *
+   * @param atOnce how many blobs of callers may be in memory
+   */
+  public static NodeBlobs open(String node, Path directory, int atOnce, DiskReserve reserve) {
+    ExecutorService threads = Threads.pool("kvorum-" + node + "-blob", THREADS);
+    return new NodeBlobs(
+        BlobStore.open(directory),
+        new BlobBudget(atOnce),
+        new BlobBudget(THREADS),
+        new ConcurrentHashMap<>(),
+        new BlobReaders(),
+        reserve,
+        threads,
+        new Activity());
+  }
+
+  /**
+   * More blobs are not sent to a node that has not answered so many, if the others are enough. They
+   * leave room in memory for further ones.
+   */
+  int mostUnanswered() {
+    return Math.max(1, Math.min(UNANSWERED, budget.blobs() - 1));
+  }
+
+  /** Stores a blob for another node, as far as the disk has room. */
+  public CompletableFuture<PeerAnswer> answer(PeerRequest.StoreBlob request) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          reserve.check();
+          ByteBuffer content = request.content().asReadOnlyByteBuffer();
+          compare(request.blob(), content);
+          store.store(request.blob(), content);
+          return new PeerAnswer.BlobStored(activity.isBusy());
+        },
+        threads);
+  }
+
+  /** Reads a blob for another node. */
+  public CompletableFuture<PeerAnswer> answer(PeerRequest.FetchBlob request) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          byte[] content = store.read(request.blob());
+          return new PeerAnswer.BlobIs(content == null ? ByteString.EMPTY : bytes(content));
+        },
+        threads);
+  }
+
+  /* What came over the network is compared with its name before it counts. */
+  static void compare(Blob blob, ByteBuffer content) {
+    if (!content.hasRemaining() || !Blob.of(content).equals(blob)) {
+      throw new StoreCorruptException("a part of a large value has arrived damaged", null);
+    }
+  }
+
+  static ByteString bytes(byte[] content) {
+    return UnsafeByteOperations.unsafeWrap(content);
+  }
+
+  /** Refuses to store anything once this was closed. */
+  void checkOpen() {
+    if (threads.isShutdown()) {
+      throw new UnavailableException("the replica is closed", null);
+    }
+  }
+
+  /** Waits for what is being written for other nodes, and writes nothing more for them. */
+  @Override
+  public void close() {
+    threads.shutdown();
+    try {
+      boolean unused = threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

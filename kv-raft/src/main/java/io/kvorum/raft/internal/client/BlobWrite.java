@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.UploadChecksum;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.blob.BlobBudget;
+import io.kvorum.raft.internal.blob.BlobReplicator;
+import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * One value whose bytes are stored beside the log, in blobs. The log gets a reference to each blob
+ * once a majority of the voters holds it. A value that is not longer than one blob goes through the
+ * log as a whole. One thread.
+ */
+final class BlobWrite {
+
+  /* So many blobs are sent before the log refers to them. */
+  private static final int REFERRED_AT_ONCE = 64;
+
+  /* A stream of less is not given the room of a blob. */
+  private static final int SHORT_BYTES = 64 * 1024;
+
+  private final GroupWrites writes;
+  private final BlobReplicator blobs;
+  private final Duration timeout;
+  private final StreamTarget target;
+  private final InputStream value;
+
+  private final List<BlobReplicator.Held> stored =
+      new ArrayList<>(); // and the log does not refer to
+  private long referredNanos;
+  private long referredIndex; // of the log entry
+  private long upload;
+  private long referred;
+  private long length;
+  private int checksum;
+  private boolean ended;
+
+  BlobWrite(
+      GroupWrites writes,
+      BlobReplicator blobs,
+      Duration timeout,
+      StreamTarget target,
+      InputStream value) {
+    this.writes = writes;
+    this.blobs = blobs;
+    this.timeout = timeout;
+    this.target = target;
+    this.value = value;
+  }
+
+  Commit run() {
+    BlobBudget.Share share = blobs.takeShare(Deadline.after(timeout));
+    try {
+      byte[] first = read();
+      if (ended) {
+        return new LargeWrite(writes, timeout, target, new ByteArrayInputStream(first)).run();
+      }
+      refer(); // to none: the value begins in the log before its first blob is stored
+      store(first, share);
+    } catch (RuntimeException | Error e) {
+      LargeWrite.abort(writes, upload);
+      throw e;
+    } finally {
+      share.release();
+    }
+    try {
+      showProgress();
+      while (!ended) {
+        storeNext();
+      }
+      refer();
+      return finish();
+    } catch (OutcomeUnknownException e) {
+      throw e; // of the last step: it may still make the value visible
+    } catch (RuntimeException | Error e) {
+      LargeWrite.abort(writes, upload);
+      throw e;
+    }
+  }
+
+  private void storeNext() {
+    writes.checkServing();
+    BlobBudget.Share share = blobs.takeShare(Deadline.after(timeout));
+    try {
+      byte[] next = read();
+      if (next.length > 0) {
+        store(next, share);
+      }
+    } finally {
+      share.release();
+    }
+    showProgress();
+  }
+
+  /* Or the log would give the value up. */
+  private void showProgress() {
+    long idleNanos = Ticker.SYSTEM.nanos() - referredNanos;
+    if (stored.size() >= REFERRED_AT_ONCE || idleNanos >= writes.uploadTimeToLive().toNanos() / 3) {
+      refer();
+    }
+  }
+
+  /* The next bytes of the value, as many as a blob has, or all that are left. */
+  private byte[] read() {
+    try {
+      byte[] next = value.readNBytes(SHORT_BYTES);
+      if (next.length == SHORT_BYTES) {
+        byte[] blob = Arrays.copyOf(next, BlobStore.BLOB_BYTES);
+        int more = value.readNBytes(blob, SHORT_BYTES, BlobStore.BLOB_BYTES - SHORT_BYTES);
+        int length = SHORT_BYTES + more;
+        next = length == blob.length ? blob : Arrays.copyOf(blob, length);
+      }
+      ended = next.length < BlobStore.BLOB_BYTES;
+      return next;
+    } catch (IOException e) {
+      throw new UncheckedIOException("the value's stream failed; nothing was written", e);
+    }
+  }
+
+  private void store(byte[] content, BlobBudget.Share share) {
+    stored.add(blobs.store(content, share, Deadline.after(timeout)));
+    length += content.length;
+  }
+
+  /* Has the log refer to what was stored, which counts still. */
+  private void refer() {
+    List<Blob> held = new ArrayList<>();
+    for (BlobReplicator.Held each : stored) {
+      if (!blobs.counts(each)) {
+        blobs.store(each, Deadline.after(timeout));
+      }
+      held.add(each.blob());
+    }
+    Request request =
+        new Request.UploadParts(upload, referred, held, writes.uploadTimeToLive().toMillis());
+    Commit accepted;
+    try {
+      accepted = LargeWrite.patiently(timeout, deadline -> writes.submit(request, deadline));
+    } catch (OutcomeUnknownException e) {
+      throw new UnavailableException(
+          "parts of the value were not accepted in time; the value was not written: "
+              + e.getMessage(),
+          e);
+    }
+    upload = upload == 0 ? accepted.timestamp() : upload;
+    referredNanos = Ticker.SYSTEM.nanos();
+    referredIndex = accepted.position().index();
+    referred += held.size();
+    for (Blob blob : held) {
+      checksum = UploadChecksum.next(checksum, blob.encode());
+    }
+    stored.clear();
+  }
+
+  private Commit finish() {
+    blobs.awaitHeld(upload, referredIndex, Deadline.after(timeout));
+    Request request = target.finish(upload, referred, length, checksum);
+    return LargeWrite.patiently(timeout, deadline -> writes.submit(request, deadline));
+  }
+}

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.Mutation;
+import io.kvorum.api.Transaction;
+import io.kvorum.fsm.interpret.AssumedWrites;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.submit.Turns;
+import io.kvorum.raft.internal.txn.OpenTransaction;
+import io.kvorum.raft.internal.txn.TransactionView;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/*
+ * Implementation notes. A run on top of pending writes begins at the snapshot of the callers before
+ * it, and makes their writes before the body runs. So the body sees them as its own, and its state
+ * is one that a serial order gives. At the commit they are taken out again and travel as assumed
+ * writes. Such a run counts only if it commits: whatever else it returns or throws is dropped, and
+ * the body runs again on committed state.
+ */
+
+/** The turns of one call of transact, see {@link Turns}. Used by one thread at a time. */
+final class CallTurns<S, V extends TransactionView> {
+
+  /** Each transaction of a turn carries the pending writes, so they must be few. */
+  private static final int MOST_PENDING_BYTES = 16 * 1024;
+
+  private final TransactionBackend<S, V> backend;
+  private final Deadline deadline;
+  private final long since = Ticker.SYSTEM.nanos();
+
+  /* Null while the current run has not waited for a turn. */
+  private volatile @Nullable Queued queued;
+  private volatile boolean isGivenUp;
+  private Turns.@Nullable Pending pending;
+  private List<Mutation> inherited = List.of();
+  private boolean takesPending = true;
+  private boolean isTooSlow;
+
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Queued(GroupWrites group, byte[] key, Turns.Place place) {}
+
+  CallTurns(TransactionBackend<S, V> backend, Deadline deadline) {
+    this.backend = backend;
+    this.deadline = deadline;
+  }
+
+  /** A body that takes longer than a turn would hold up others, and gain nothing. */
+  void bodyTook(long nanos) {
+    isTooSlow = nanos >= Turns.LONGEST_NANOS;
+  }
+
+  /** The key on which a run should wait for a turn instead of committing; null: none. */
+  byte @Nullable [] contendedKey(V run) {
+    if (queued != null || isTooSlow) {
+      return null;
+    }
+    for (Map.Entry<GroupWrites, OpenTransaction> part : backend.parts(run).entrySet()) {
+      Turns turns = part.getKey().turns();
+      if (!turns.isQuiet()) {
+        for (Mutation write : part.getValue().request().mutations()) {
+          if (turns.isContended(write.key())) {
+            return write.key();
+          }
+        }
+      }
+    }
+    return null;
+  }
+
+  /** The key of the turn that the current run has waited for; null: none. */
+  byte @Nullable [] key() {
+    Queued now = queued;
+    return now == null ? null : now.key();
+  }
+
+  /** Whether the current run has seen writes that were not committed. */
+  boolean isOnPending() {
+    return pending != null;
+  }
+
+  /** The current run has had a conflict on this key. */
+  void lost(byte[] key) {
+    Queued now = queued;
+    if (now != null && pending == null && Arrays.equals(key, now.key())) {
+      now.group().turns().lostInTurn(key);
+    }
+  }
+
+  /**
+   * Waits for a turn, but for no more than half of the time that is left.
+   *
+   * @param key null: the next run takes no turn
+   * @param last the run before
+   * @return where the next run begins; null: at the newest snapshot
+   */
+  CompletableFuture<@Nullable S> await(byte @Nullable [] key, V last) {
+    Queued before = queued;
+    pending = null;
+    if (key == null || isTooSlow) {
+      leave();
+      queued = null;
+      return CompletableFuture.<@Nullable S>completedFuture(null);
+    }
+    GroupWrites group = backend.groupOf(key);
+    TransactionRequest request = onlyPart(last, group);
+    takesPending &= request != null && request.readRanges().isEmpty();
+    Turns.Place place = group.turns().join(key, since, takesPending, deadline.remainingNanos() / 2);
+    queued = new Queued(group, key, place);
+    if (before != null) {
+      before.place().leave(); // only now, so that this call is the next one
+    }
+    if (isGivenUp) {
+      place.leave();
+    }
+    return place
+        .reached()
+        .<@Nullable S>thenApply(
+            writes -> {
+              pending = writes;
+              return writes == null ? null : backend.at(key, writes.readTs());
+            });
+  }
+
+  /** Shows the pending writes, if there are any, to a run whose body is about to begin. */
+  void prepare(V run) {
+    if (pending == null) {
+      return;
+    }
+    Transaction transaction = run.transaction();
+    for (Mutation write : pending.writes()) {
+      if (write instanceof Mutation.Put put) {
+        transaction.put(put.key(), put.value(), put.expireAt());
+      } else {
+        transaction.delete(write.key());
+      }
+    }
+    TransactionRequest request = onlyPart(run, Objects.requireNonNull(queued).group());
+    inherited = request == null ? List.of() : request.mutations();
+  }
+
+  /**
+   * What a run on top of pending writes submits; null if it must run again on committed state. A
+   * scan would be checked against the snapshot, and a read at its timestamp lacks those writes.
+   */
+  @Nullable TransactionRequest assuming(V run) {
+    Turns.Pending assumed = Objects.requireNonNull(pending);
+    GroupWrites group = Objects.requireNonNull(queued).group();
+    TransactionRequest all = onlyPart(run, group);
+    if (all == null
+        || all.startTs() != assumed.readTs()
+        || !all.readRanges().isEmpty()
+        || !backend.canCommit(run)
+        || backend.parts(run).values().stream().anyMatch(OpenTransaction::hasToldTimestamp)) {
+      return null;
+    }
+    Set<Mutation> notOwn = Collections.newSetFromMap(new IdentityHashMap<>());
+    notOwn.addAll(inherited);
+    List<Mutation> own = all.mutations().stream().filter(m -> !notOwn.contains(m)).toList();
+    Set<byte[]> read = new TreeSet<>(Arrays::compareUnsigned);
+    read.addAll(all.readKeys());
+    assumed.writes().forEach(write -> read.add(write.key()));
+    return own.isEmpty() || !isSmall(all)
+        ? null
+        : all.assuming(assumed.writes(), own, List.copyOf(read));
+  }
+
+  /** All further runs of this call read committed state only. */
+  void refusePending() {
+    takesPending = false;
+  }
+
+  /** The run is submitted: the next caller may go on. */
+  void submitted(V run, CompletableFuture<?> outcome) {
+    Queued now = queued;
+    if (now == null) {
+      return;
+    }
+    TransactionRequest all = onlyPart(run, now.group());
+    boolean canBeAssumed =
+        all != null
+            && now.group().hasLevel(Request.ASSUMED_LEVEL)
+            && all.copies().isEmpty()
+            && all.updates().isEmpty()
+            && isSmall(all)
+            && all.mutations().stream().allMatch(AssumedWrites::canBeAssumed);
+    now.place()
+        .leave(
+            outcome,
+            all != null && canBeAssumed ? new Turns.Pending(all.startTs(), all.mutations()) : null);
+  }
+
+  /** The run submits nothing. Any thread. */
+  void leave() {
+    Queued now = queued;
+    if (now != null) {
+      now.place().leave();
+    }
+  }
+
+  /** The call will run no body any more. Any thread. */
+  void giveUp() {
+    isGivenUp = true;
+    leave();
+  }
+
+  /* Null unless the run has touched this group and no other. */
+  private @Nullable TransactionRequest onlyPart(V run, GroupWrites group) {
+    Map<GroupWrites, OpenTransaction> parts = backend.parts(run);
+    OpenTransaction part = parts.get(group);
+    return part == null || parts.size() > 1 ? null : part.request();
+  }
+
+  private static boolean isSmall(TransactionRequest request) {
+    long bytes = request.readKeys().stream().mapToLong(key -> key.length).sum();
+    for (Mutation write : request.mutations()) {
+      bytes += write.key().length + (write instanceof Mutation.Put put ? put.value().length : 0L);
+    }
+    return bytes <= MOST_PENDING_BYTES && request.mutations().size() <= AssumedWrites.MOST;
+  }
+}

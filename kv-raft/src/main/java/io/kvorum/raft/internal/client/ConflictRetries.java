@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.KeyLockedException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.Deadline;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a transaction runs again, and when. Used for one transaction, by one thread at a
+ * time.
+ */
+final class ConflictRetries {
+
+  private static final Backoff BACKOFF = Backoff.ofMillis(1, 64);
+
+  private final Deadline deadline;
+  private final Counts counts;
+  private int retries;
+  private @Nullable KvException conflict;
+
+  ConflictRetries(Deadline deadline, Counts counts) {
+    this.deadline = deadline;
+    this.counts = counts;
+  }
+
+  /**
+   * How long to wait before the next run, in nanoseconds: a random time, so that those who met do
+   * not meet again.
+   *
+   * @param why the run was not committed
+   * @throws RuntimeException what the transaction ends with, if it is not run again
+   */
+  long pauseAfter(RuntimeException why) {
+    KvException met = conflict(why);
+    if (met == null) {
+      throw atDeadline(why);
+    }
+    conflict = met;
+    counts.conflict();
+    long nanos = BACKOFF.nanos(retries++);
+    if (deadline.remainingNanos() <= nanos) {
+      throw met;
+    }
+    counts.retry();
+    return nanos;
+  }
+
+  /**
+   * What the transaction ends with when a run could not even begin, or was not proposed: if that is
+   * because the deadline has passed, the conflict before says more.
+   */
+  RuntimeException atDeadline(RuntimeException why) {
+    return why instanceof UnavailableException && conflict != null && deadline.hasPassed()
+        ? conflict
+        : why;
+  }
+
+  private static @Nullable KvException conflict(RuntimeException why) {
+    if (why instanceof StartTooOldException old) {
+      return old.forCaller();
+    }
+    return why instanceof WriteConflictException || why instanceof KeyLockedException
+        ? (KvException) why
+        : null;
+  }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.RequestId;
+import io.kvorum.api.RequestOutcome;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.submit.Submitter;
+import io.kvorum.store.ArgumentChecks;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Finds out what became of a write. An outcome that the log has decided is read, linearizably.
+ * While there is none the write may still be under way to the log, in a message that nobody
+ * remembers; so the question then goes through the log itself, as a fence in the place of the
+ * write. Whichever of the two the log has first is the outcome, on every replica and for good.
+ */
+public final class GroupOutcomes {
+
+  private final Function<Deadline, CheckpointableStore> store;
+  private final Submitter submitter;
+  private final TimestampSource readTimestamps;
+  private final CallThreads threads;
+  private final Serving serving;
+
+  /**
+   * @param store as in {@link GroupReads}
+   */
+  public GroupOutcomes(
+      Function<Deadline, CheckpointableStore> store,
+      Submitter submitter,
+      TimestampSource readTimestamps,
+      CallThreads threads,
+      Serving serving) {
+    this.store = store;
+    this.submitter = submitter;
+    this.readTimestamps = readTimestamps;
+    this.threads = threads;
+    this.serving = serving;
+  }
+
+  /** Completes on a thread that must not be held up. */
+  CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline) {
+    ArgumentChecks.notNull(id, "id");
+    serving.check();
+    return readTimestamps
+        .find(ReadOptions.linearizable(), deadline)
+        .thenComposeAsync(applied -> decided(id, deadline), threads.readers())
+        .thenApply(WriteResults::ofFirst);
+  }
+
+  private CompletionStage<Outcome> decided(RequestId id, Deadline deadline) {
+    Outcome known = StateReads.outcomeOf(store.apply(deadline), id.session(), id.sequence());
+    if (known != null) {
+      return CompletableFuture.completedFuture(known);
+    }
+    Request fence = new Request.Once(id.session(), id.sequence(), 0, new Request.Fence());
+    return submitter
+        .submit(Commands.of(fence), deadline)
+        .thenApply(reply -> reply.outcomes().get(0))
+        .exceptionallyCompose(error -> CompletableFuture.failedFuture(asOfARead(error)));
+  }
+
+  /* Whether the question itself has reached the log is of no concern to who asks. */
+  private static Throwable asOfARead(Throwable error) {
+    Throwable cause = CompletionCause.of(error);
+    return cause instanceof OutcomeUnknownException
+        ? new UnavailableException("no answer before the deadline; ask again", cause)
+        : cause;
+  }
+}

@@ -1,0 +1,318 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.LeaseReply;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.blob.BlobReplicator;
+import io.kvorum.raft.internal.ratis.GroupLevel;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.submit.PendingWrite;
+import io.kvorum.raft.internal.submit.Submitter;
+import io.kvorum.raft.internal.submit.Turns;
+import io.kvorum.raft.internal.txn.OpenTransaction;
+import io.kvorum.raft.internal.txn.RunningBody;
+import io.kvorum.store.ArgumentChecks;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/** Submits writes to the log, and says with what they have ended. */
+public final class GroupWrites {
+
+  /** A body that begins on an older snapshot may count an expiry from a time long ago. */
+  private static final long OLD_SNAPSHOT_MILLIS = 1_000;
+
+  private final Submitter submitter;
+  private final GroupLevel level;
+  private final LongSupplier now;
+  private final int maxValueBytes;
+  private final Duration uploadTimeToLive;
+  private final Serving serving;
+  private final BlobReplicator parts;
+  private final MapPrefixes prefixes = new MapPrefixes();
+
+  /**
+   * @param now what a commit's timestamp would be about now
+   * @param uploadTimeToLive how long a value that is written in parts lives without progress
+   * @param parts stores the bytes of large values on the voters
+   */
+  public GroupWrites(
+      Submitter submitter,
+      GroupLevel level,
+      LongSupplier now,
+      int maxValueBytes,
+      Duration uploadTimeToLive,
+      Serving serving,
+      BlobReplicator parts) {
+    this.submitter = submitter;
+    this.level = level;
+    this.now = now;
+    this.maxValueBytes = maxValueBytes;
+    this.uploadTimeToLive = uploadTimeToLive;
+    this.serving = serving;
+    this.parts = parts;
+  }
+
+  /**
+   * Refuses a write beside the body of a transaction that runs in this thread.
+   *
+   * @param call the name of the method that would write
+   */
+  void refuseBeside(String call) {
+    RunningBody.refuseWrite(this, call);
+  }
+
+  /** A write on its way. Its future completes on a thread that must not be held up. */
+  public record Submitted(
+      Deadline deadline, PendingWrite.GiveUp giveUp, CompletableFuture<Commit> commit) {
+
+    /** Waits for it in the calling thread. */
+    public Commit await() {
+      return Waiting.until(deadline, commit, giveUp::because);
+    }
+  }
+
+  public Submitted write(List<Mutation> mutations, Deadline deadline) {
+    ArgumentChecks.notNull(mutations, "mutations");
+    if (mutations.isEmpty()) {
+      throw new InvalidArgumentException("a write needs at least one mutation");
+    }
+    check(mutations);
+    return submit(new Request.Write(mutations), deadline);
+  }
+
+  /** Copies of mutations: the arrays are the caller's again when an asynchronous call returns. */
+  public static List<Mutation> copies(List<Mutation> mutations) {
+    ArgumentChecks.notNull(mutations, "mutations");
+    return mutations.stream().map(GroupWrites::copy).toList();
+  }
+
+  private static Mutation copy(Mutation mutation) {
+    ArgumentChecks.notNull(mutation, "mutation");
+    ArgumentChecks.notNull(mutation.key(), "key");
+    if (mutation instanceof Mutation.Put put) {
+      ArgumentChecks.notNull(put.value(), "value");
+    }
+    byte[] key = mutation.key().clone();
+    return mutation instanceof Mutation.Put put
+        ? new Mutation.Put(key, put.value().clone(), put.expireAt(), put.timeToLiveMillis())
+        : new Mutation.Delete(key);
+  }
+
+  void check(List<Mutation> mutations) {
+    checks().apply(mutations, List.of(), 0, 0);
+    Expiry.check(mutations, now.getAsLong());
+  }
+
+  /** Whether all replicas of the group know updates, as far as this node knows. */
+  boolean appliesUpdates() {
+    return level.has(Request.UPDATES_LEVEL);
+  }
+
+  /** Those of the maps that this node has made of the group. */
+  MapPrefixes prefixes() {
+    return prefixes;
+  }
+
+  public Submitted deletePrefix(byte[] prefix, Deadline deadline) {
+    ArgumentChecks.prefix(prefix, null);
+    return submit(new Request.DeletePrefix(prefix, null), deadline);
+  }
+
+  /**
+   * Writes a value from a stream, in the calling thread.
+   *
+   * @param put the key and its expiry
+   */
+  Commit stream(Mutation.Put put, InputStream value, Duration timeout) {
+    ArgumentChecks.writeKey(put.key());
+    ArgumentChecks.notNull(value, "value");
+    ArgumentChecks.timestamp(put.expireAt(), "expireAt");
+    Expiry.check(put.expireAt(), now.getAsLong());
+    return stream(new StreamedPut(put, 0), value, timeout);
+  }
+
+  /**
+   * Writes a value that a move between groups brings, in the calling thread.
+   *
+   * @param put the key and its expiry
+   * @param move as in {@link Request.Received}
+   */
+  public Commit receive(Mutation.Put put, InputStream value, long move, Duration timeout) {
+    return stream(new StreamedPut(put, move), value, timeout);
+  }
+
+  /** Puts references to parts in the place of the chunks of an upload, in the calling thread. */
+  Commit replace(long upload, InputStream value, Duration timeout) {
+    checkServing();
+    return new BlobWrite(this, parts, timeout, new Relocation.Place(upload), value).run();
+  }
+
+  private Commit stream(StreamedPut put, InputStream value, Duration timeout) {
+    checkServing();
+    return level.has(Request.PARTS_LEVEL, Deadline.after(timeout))
+        ? new BlobWrite(this, parts, timeout, put, value).run()
+        : new LargeWrite(this, timeout, put, value).run();
+  }
+
+  /**
+   * Submits what a transaction has read and wants to write.
+   *
+   * @param request makes the request of it, once it is ready for the log
+   */
+  public Submitted transaction(
+      OpenTransaction open,
+      Function<OpenTransaction, TransactionRequest> request,
+      Deadline deadline) {
+    Submitted tooOld = makeReady(open, deadline);
+    return tooOld == null ? submit(new Request.OnePhase(request.apply(open)), deadline) : tooOld;
+  }
+
+  /**
+   * Makes a transaction, or its part in this group, ready for the log: applies its updates if the
+   * log cannot, and checks the expiries that it is about to write.
+   *
+   * @return null if it can be written; if not, what it ends with, so that the body runs again
+   * @throws InvalidArgumentException if an expiry is over, or no commit timestamp
+   */
+  public @Nullable Submitted makeReady(OpenTransaction open, Deadline deadline) {
+    if (open.hasUpdates() && !appliesUpdates()) {
+      try {
+        open.resolveUpdates();
+      } catch (ReadTimestampCompactedException e) {
+        throw new StartTooOldException(open.readTimestamp() + 1);
+      } catch (LargeValueException e) {
+        throw new InvalidArgumentException("an update needs a number, but " + e.getMessage());
+      }
+    }
+    List<Mutation> mutations = open.withOwnExpiry();
+    long at = now.getAsLong();
+    long begun = LogTime.before(at, open.millisOpen());
+    if (LogTime.before(begun, OLD_SNAPSHOT_MILLIS) > open.readTimestamp()
+        && Expiry.anyEndedSince(open.readTimestamp(), mutations, at)) {
+      return letTimePass(deadline);
+    }
+    Expiry.check(mutations, at);
+    return null;
+  }
+
+  /*
+   * Where nobody has written for long the newest snapshot is old, and so is an expiry that was
+   * counted from its timestamp. The body runs again, on a snapshot of now.
+   */
+  private Submitted letTimePass(Deadline deadline) {
+    Submitted clock = submit(new Request.Clock(0), deadline);
+    return new Submitted(
+        deadline,
+        (why, cause) -> {
+          KvException end = clock.giveUp().because(why, cause);
+          return end instanceof OutcomeUnknownException ? nothingWritten(end) : end;
+        },
+        clock
+            .commit()
+            .handle(
+                (passed, error) -> {
+                  if (error == null) {
+                    throw new StartTooOldException(passed.timestamp());
+                  }
+                  RuntimeException end = Waiting.forCaller(error);
+                  throw end instanceof OutcomeUnknownException ? nothingWritten(end) : end;
+                }));
+  }
+
+  /* Whoever asked for the outcome of the clock would take it for that of the transaction. */
+  private static KvException nothingWritten(RuntimeException ofClock) {
+    return new UnavailableException("the group did not answer; nothing was written", ofClock);
+  }
+
+  Submitted submit(Request request, Deadline deadline) {
+    PendingWrite write = carryOut(request, deadline);
+    return new Submitted(
+        deadline,
+        write::giveUp,
+        write
+            .reply()
+            .thenApply(reply -> WriteResults.commit(reply.position(), reply.outcomes().get(0))));
+  }
+
+  /**
+   * Has the log carry out a request once, however often it is sent. Ends with its outcome, whatever
+   * that is, or fails as {@link Submitter#write} does.
+   */
+  public PendingWrite carryOut(Request request, Deadline deadline) {
+    ByteString encoded = Commands.request(request); // now: the caller may change its arrays later
+    return level.has(request.level())
+        ? submitter.write(encoded, deadline)
+        : submitter.writeAfter(() -> level.reach(request.level(), deadline), encoded, deadline);
+  }
+
+  /** Whether the group's state machine keeps leases, as far as this node knows. */
+  boolean keepsLeases() {
+    return level.has(Request.LEASE_LEVEL);
+  }
+
+  /** Submits a batch of a lease, see {@link Submitter#lease}. */
+  CompletableFuture<LeaseReply> lease(LeaseBatch batch, Deadline deadline) {
+    return submitter
+        .lease(Commands.of(new Request.Lease(batch)), deadline)
+        .thenApply(
+            reply -> {
+              if (reply.outcomes().get(0) instanceof Outcome.Leased leased) {
+                return leased.reply();
+              }
+              throw new KvException("a lease was refused: " + reply.outcomes().get(0));
+            });
+  }
+
+  /** The turns of this node's transactions in the group. */
+  Turns turns() {
+    return submitter.turns();
+  }
+
+  /** Whether the group is known to have a feature level. */
+  boolean hasLevel(int wanted) {
+    return level.has(wanted);
+  }
+
+  /** The checks of what this node may write. */
+  public ArgumentChecks checks() {
+    return new ArgumentChecks(maxValueBytes);
+  }
+
+  /** The longest value that is written as one. */
+  int maxValueBytes() {
+    return maxValueBytes;
+  }
+
+  /*
+   * Refuses to go on when the replica does not take calls any more. A large value does not count as
+   * a call: it would have itself rest for others.
+   */
+  void checkServing() {
+    serving.checkQuietly();
+  }
+
+  Duration uploadTimeToLive() {
+    return uploadTimeToLive;
+  }
+}

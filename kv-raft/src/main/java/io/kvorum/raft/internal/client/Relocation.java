@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.LargeReference;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.blob.BlobStore;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings the bytes of large values that went through the log to the files beside it, one value
+ * after the other, while all of them can be read and written. Thread-safe.
+ */
+public final class Relocation {
+
+  private static final Duration PART_TIMEOUT = Duration.ofMinutes(1);
+
+  private final LargeReads reads;
+  private final GroupWrites writes;
+  private final Executor threads;
+
+  private @Nullable Progress progress; // guarded by this; null: nothing is under way or untold
+
+  /**
+   * @param threads may wait for long
+   */
+  public Relocation(LargeReads reads, GroupWrites writes, Executor threads) {
+    this.reads = reads;
+    this.writes = writes;
+    this.threads = threads;
+  }
+
+  /**
+   * How far a run is.
+   *
+   * @param problem why it has ended early; null: it has not
+   */
+  public record Progress(
+      long values, long bytes, boolean isRunning, @Nullable RuntimeException problem) {}
+
+  /** Begins a run if none is under way, or tells how far it is. Its end is told once. */
+  public synchronized Progress run() {
+    Progress now = progress;
+    if (now == null) {
+      now = new Progress(0, 0, true, null);
+      threads.execute(this::moveAll);
+    }
+    progress = now.isRunning() ? now : null;
+    return now;
+  }
+
+  private synchronized void tell(Progress now) {
+    progress = now;
+  }
+
+  private void moveAll() {
+    long values = 0;
+    long bytes = 0;
+    RuntimeException problem = null;
+    try {
+      Optional<LargeReference> next = next(-1);
+      for (; next.isPresent(); next = next(next.get().id())) {
+        if (move(next.get())) {
+          values++;
+          bytes += next.get().length();
+          tell(new Progress(values, bytes, true, null));
+        }
+      }
+    } catch (RuntimeException e) {
+      problem = e; // for whoever asks
+    }
+    tell(new Progress(values, bytes, false, problem));
+  }
+
+  private Optional<LargeReference> next(long after) {
+    return BlobReads.nextInStore(reads.store(), after, BlobStore.BLOB_BYTES);
+  }
+
+  /* Returns false if nobody can read the value any more. */
+  private boolean move(LargeReference large) {
+    try (LargeValue value = reads.openInStore(large)) {
+      if (value != null) {
+        Commit unused = writes.replace(large.id(), value, PART_TIMEOUT);
+      }
+      return value != null;
+    } catch (UnavailableException e) {
+      if (isInStore(large)) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private boolean isInStore(LargeReference large) {
+    try (LargeValue value = reads.openInStore(large)) {
+      return value != null;
+    }
+  }
+
+  /**
+   * The place of an upload.
+   *
+   * @param replaced has the bytes in the store
+   */
+  record Place(long replaced) implements StreamTarget {
+
+    @Override
+    public Request whole(byte[] value) {
+      throw new IllegalStateException("a value of one part stays in the store");
+    }
+
+    @Override
+    public Request finish(long upload, long pieces, long length, int checksum) {
+      return new Request.ReplaceUpload(upload, replaced, pieces, length, checksum);
+    }
+  }
+}

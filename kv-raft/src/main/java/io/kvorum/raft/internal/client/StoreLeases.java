@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.LeaseReply;
+import io.kvorum.raft.internal.health.LostLeases;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.txn.RunningBody;
+import io.kvorum.store.ArgumentChecks;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Brings the batches of leases into the logs of one store, which is one group or several. */
+public final class StoreLeases implements LeaseLog {
+
+  private static final String ONLY_GROUP = "";
+
+  private final String replica;
+  private final Serving serving;
+  private final LostLeases losses;
+  private final Object store;
+  private final Function<KeyRange, List<String>> routes;
+  private final Function<String, GroupWrites> groups;
+
+  /** Of one group. */
+  public StoreLeases(String replica, Serving serving, LostLeases losses, GroupWrites writes) {
+    this(replica, serving, losses, writes, keys -> List.of(ONLY_GROUP), group -> writes);
+  }
+
+  private StoreLeases(
+      String replica,
+      Serving serving,
+      LostLeases losses,
+      Object store,
+      Function<KeyRange, List<String>> routes,
+      Function<String, GroupWrites> groups) {
+    this.replica = replica;
+    this.serving = serving;
+    this.losses = losses;
+    this.store = store;
+    this.routes = routes;
+    this.groups = groups;
+  }
+
+  /**
+   * Of the store whose routes this group holds.
+   *
+   * @param sharded names the store as in {@link TransactionBackend#store}
+   * @param groupsOf the groups that hold some keys
+   */
+  public StoreLeases over(
+      Object sharded,
+      Function<KeyRange, List<String>> groupsOf,
+      Function<String, GroupWrites> writesOf) {
+    return new StoreLeases(replica, serving, losses, sharded, groupsOf, writesOf);
+  }
+
+  @Override
+  public String owner() {
+    return replica;
+  }
+
+  @Override
+  public @Nullable String groupOf(KeyRange keys) {
+    serving.checkQuietly();
+    List<String> holders = routes.apply(keys);
+    return holders.size() == 1 && groups.apply(holders.get(0)).keepsLeases()
+        ? holders.get(0)
+        : null;
+  }
+
+  @Override
+  public CompletableFuture<LeaseReply> submit(String group, LeaseBatch batch, Duration timeout) {
+    return groups.apply(group).lease(batch, Deadline.after(timeout));
+  }
+
+  @Override
+  public void checkCall(String call, byte[] key, byte[] value) {
+    RunningBody.refuseWrite(store, call);
+    ArgumentChecks.writeKey(key);
+    groups.apply(routes.apply(KeyRange.only(key)).get(0)).checks().value(value);
+  }
+
+  @Override
+  public boolean hasStopped() {
+    return serving.isClosing() || serving.failure().isPresent();
+  }
+
+  @Override
+  public void lost(Loss loss, String details) {
+    losses.lost(replica, loss, details);
+  }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.Update;
+import io.kvorum.api.UpdateResult;
+import io.kvorum.fsm.interpret.InterpreterLimits;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.submit.PendingWrite;
+import io.kvorum.store.ArgumentChecks;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One write with updates that goes into the log of one group. It may be submitted again after a
+ * refusal. Its {@link GroupWrites.Submitted} completes when the log has decided, whether or not the
+ * conditions held; {@link #result} then tells which.
+ */
+public final class UpdateCall {
+
+  /** Longer expected values are compared in a transaction, which keeps them out of the log. */
+  private static final int EXPECTED_BYTES = 64 * 1024;
+
+  private final List<Mutation> mutations;
+  private final List<Update> updates;
+  private volatile Outcome.@Nullable Unmet unmet;
+  private volatile Outcome.@Nullable Updated updated;
+
+  public UpdateCall(List<Mutation> mutations, List<Update> updates) {
+    ArgumentChecks.notNull(mutations, "mutations");
+    ArgumentChecks.notNull(updates, "updates");
+    updates.forEach(update -> ArgumentChecks.notNull(update, "update"));
+    this.mutations = mutations;
+    this.updates = List.copyOf(updates);
+  }
+
+  public List<Update> updates() {
+    return updates;
+  }
+
+  /**
+   * Whether the log of this group can apply it. If not, it must be a transaction. A new expiry
+   * rewrites the whole value, and only a transaction counts those bytes against the limits.
+   */
+  public boolean suits(GroupWrites writes) {
+    return !updates.isEmpty()
+        && updates.size() <= InterpreterLimits.WRITE_UPDATES
+        && updates.stream().mapToLong(update -> update.expected().length).sum() <= EXPECTED_BYTES
+        && updates.stream().noneMatch(update -> update.kind() == Update.Kind.EXPIRE)
+        && writes.appliesUpdates();
+  }
+
+  public GroupWrites.Submitted submit(GroupWrites writes, Deadline deadline) {
+    writes.check(mutations);
+    updates.forEach(update -> writes.checks().value(update.value()));
+    PendingWrite write = writes.carryOut(new Request.Write(mutations, updates), deadline);
+    return new GroupWrites.Submitted(
+        deadline, write::giveUp, write.reply().thenApply(this::decided));
+  }
+
+  private Commit decided(Reply reply) {
+    Outcome outcome = reply.outcomes().get(0);
+    unmet = outcome instanceof Outcome.Unmet latest ? latest : null; // not that of an earlier try
+    if (outcome instanceof Outcome.Unmet refusal) {
+      return new Commit(refusal.ts(), reply.position());
+    }
+    updated = outcome instanceof Outcome.Updated done ? done : null;
+    return WriteResults.commit(reply.position(), outcome);
+  }
+
+  /**
+   * The result for the caller.
+   *
+   * @param decided what the submitted write has completed with
+   * @param group reads a value that is too long for an outcome
+   */
+  public UpdateResult result(Commit decided, Supplier<NodeKv> group) {
+    Outcome.Unmet refusal = unmet;
+    if (refusal == null) {
+      Outcome.Updated done = Objects.requireNonNull(updated);
+      return UpdateResult.applied(done.hasWritten() ? decided : null, done.numbers());
+    }
+    return UpdateResult.unmet(
+        refusal.index(),
+        refusal.isLeftOut()
+            ? group.get().get(keyOf(refusal), ReadOptions.at(refusal.ts()))
+            : refusal.found());
+  }
+
+  /** The same without waiting. */
+  public CompletableFuture<UpdateResult> resultAsync(Commit decided, Supplier<NodeKv> group) {
+    Outcome.Unmet refusal = unmet;
+    return refusal == null || !refusal.isLeftOut()
+        ? CompletableFuture.completedFuture(result(decided, group))
+        : group
+            .get()
+            .getAsync(keyOf(refusal), ReadOptions.at(refusal.ts()))
+            .thenApply(found -> UpdateResult.unmet(refusal.index(), found));
+  }
+
+  private byte[] keyOf(Outcome.Unmet refusal) {
+    return updates.get(refusal.index()).key();
+  }
+}

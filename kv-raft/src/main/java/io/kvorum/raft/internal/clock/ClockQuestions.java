@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.clock;
+
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * Asks the other replicas what their clocks say, every ten seconds. In the first ten it asks those
+ * that have not answered yet at every turn, so that a replica knows them when it begins to lead.
+ * One thread; never blocks.
+ */
+public final class ClockQuestions {
+
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final GroupClock clock;
+  private final Supplier<Set<String>> others;
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Set<String> answered = ConcurrentHashMap.newKeySet();
+  private final long begun = Ticker.SYSTEM.nanos();
+  private long asked = begun;
+
+  /**
+   * @param others the other replicas that vote
+   * @param ask as {@link io.kvorum.raft.internal.rpc.PeerLinks#ask}
+   */
+  public ClockQuestions(
+      GroupClock clock,
+      Supplier<Set<String>> others,
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask) {
+    this.clock = clock;
+    this.others = others;
+    this.ask = ask;
+  }
+
+  /** Takes a turn: asks if it is time, and compares what is known. */
+  public void turn() {
+    long now = Ticker.SYSTEM.nanos();
+    if (now - asked >= PERIOD_NANOS) {
+      asked = now;
+      others.get().forEach(this::ask);
+    } else if (now - begun < PERIOD_NANOS) {
+      others.get().stream().filter(replica -> !answered.contains(replica)).forEach(this::ask);
+    }
+    clock.compare();
+  }
+
+  private void ask(String replica) {
+    long now = Ticker.SYSTEM.nanos();
+    CompletableFuture<Void> unused =
+        ask.apply(replica, new PeerRequest.Clock())
+            .handle(
+                (answer, error) -> {
+                  if (answer instanceof PeerAnswer.Clock told) {
+                    clock.heard(replica, told.epochMillis(), now);
+                  }
+                  // A refusal, too: of a replica of version 0.1, which does not know the question.
+                  if (answer != null) {
+                    answered.add(replica);
+                  }
+                  return null;
+                });
+  }
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.disk;
+
+import io.kvorum.fsm.checkpoint.CheckpointFile;
+import io.kvorum.fsm.checkpoint.Checkpointer;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.submit.DiskReserve;
+import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StoreFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks after the files of one replica of a group: repairs damage, and gives the space of collected
+ * versions back. Either may take hours, so a thread runs for as long as there is such a job.
+ * Thread-safe.
+ */
+public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(FileUpkeep.class);
+  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long CLOSE_SECONDS = 30;
+  private static final long SLICE_BYTES = 128L << 20;
+
+  /** A store is quiet when it has written less than so many bytes in so long. */
+  private static final long QUIET_BYTES = 1L << 20;
+
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** A quiet store is compacted for so many collected bytes, if they are also a tenth of it. */
+  private static final long WORTH_BYTES = 16L << 20;
+
+  private static final long WORTH_WHEN_LOW_BYTES = 4L << 20;
+
+  /** A job rests so many times as long as it has run. */
+  private static final int RESTS = 4;
+
+  private static final long SHORTEST_REST_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final String name;
+  private final RocksMvccStore store;
+  private final StoreFiles files;
+  private final Checkpointer checkpointer;
+  private final DiskReserve reserve;
+  private final StoreRepair repair;
+  private final Scrubber scrubber;
+  private final Runnable advance;
+  private final Job mending = new Job("damaged files are not repaired yet", this::mend);
+  private final Job reclaiming = new Job("space is not given back yet", this::reclaim);
+
+  private volatile Optional<String> damage = Optional.empty();
+  private volatile boolean closed;
+
+  /** The value of {@link StoreFiles#collectedBytes} from which a quiet store is looked at. */
+  private volatile long worthBytes = WORTH_BYTES;
+
+  // Guarded by this.
+  private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
+  private long busyNanos = Ticker.SYSTEM.nanos();
+  private long busyBytes;
+
+  /**
+   * @param advance brings an entry through the log, and waits until this replica has applied it. A
+   *     checkpoint is named by its position, so a new one needs a new entry.
+   */
+  public FileUpkeep(StoreRepair repair, Scrubber scrubber, Runnable advance) {
+    this.name = repair.server().self();
+    this.store = repair.store();
+    this.files = StoreFiles.of(store);
+    this.checkpointer = repair.checkpointer();
+    this.reserve = repair.reserve();
+    this.repair = repair;
+    this.scrubber = scrubber;
+    this.advance = advance;
+  }
+
+  /** Begins; once. */
+  public synchronized void start(Scheduler scheduler) {
+    if (Files.exists(repair.scratch())) {
+      new Job("the remains of a repair stay", repair::clear).begin();
+    }
+    scrubber.add(this);
+    scheduler.every(LOOK_NANOS, this::look);
+  }
+
+  /** The damage that was found and is not repaired yet. */
+  public Optional<String> damage() {
+    return damage;
+  }
+
+  @Override
+  public List<LongSupplier> checks() {
+    List<LongSupplier> checks = new ArrayList<>();
+    files.tables().forEach(table -> checks.add(() -> checked(table, files.damage(table))));
+    checkpointer.files().forEach(file -> checks.add(() -> checked(file.path(), file.damage())));
+    return checks;
+  }
+
+  private long checked(Path file, Optional<String> found) {
+    if (found.isPresent()) {
+      damage = found;
+      files.cancelCompaction(); // it would stop the store at the damage
+    }
+    return file.toFile().length();
+  }
+
+  private synchronized void look() {
+    long now = Ticker.SYSTEM.nanos();
+    if (Math.abs(files.writtenBytes() - busyBytes) > QUIET_BYTES) {
+      busyBytes = files.writtenBytes();
+      busyNanos = now;
+    }
+    if (!mayCompact()) {
+      files.cancelCompaction();
+    }
+    if (closed || !running.isDone()) {
+      return;
+    }
+    long collected = files.collectedBytes();
+    boolean isWorth =
+        reserve.isLow()
+            ? collected >= WORTH_WHEN_LOW_BYTES
+            : collected >= worthBytes && now - busyNanos > QUIET_NANOS;
+    if (mending.hasRested() && (checkpointer.takeDoubt() || damage.isPresent())) {
+      mending.begin();
+    } else if (reclaiming.hasRested() && isWorth && mayCompact()) {
+      reclaiming.begin();
+    }
+  }
+
+  private boolean mayCompact() {
+    return !closed && damage.isEmpty() && reserve.spareBytes() >= 0;
+  }
+
+  private void reclaim() {
+    worthBytes = Math.max(WORTH_BYTES, store.fileBytes() / 10);
+    if (!reserve.isLow() && files.collectedBytes() < worthBytes) {
+      return;
+    }
+    long before = store.fileBytes();
+    if (files.compact(
+        SLICE_BYTES,
+        () -> {
+          renewCheckpoint();
+          return mayCompact();
+        })) {
+      worthBytes = WORTH_BYTES;
+      LOG.info(
+          "{}: table files were compacted from {} to {} bytes", name, before, store.fileBytes());
+    }
+  }
+
+  private void mend() throws IOException {
+    if (finds(files.tables(), files::damage)) {
+      checkpointer.suspend(true);
+      try {
+        repair.run(() -> closed);
+      } finally {
+        checkpointer.suspend(false);
+      }
+      LOG.warn("{}: the damaged store was replaced by a copy from another replica", name);
+      renewCheckpoint();
+    } else if (finds(checkpointer.files(), CheckpointFile::damage)) {
+      checkpointer.distrustHashes();
+      renewCheckpoint();
+    }
+    damage = Optional.empty();
+  }
+
+  private <T> boolean finds(List<T> all, Function<T, Optional<String>> check) {
+    for (T file : all) {
+      Optional<String> found = closed ? Optional.empty() : check.apply(file);
+      if (found.isPresent()) {
+        damage = found;
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void renewCheckpoint() {
+    advance.run();
+    try {
+      checkpointer.renew();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Ends the job that runs, and waits for that; the store must still be open. */
+  @Override
+  public void close() {
+    CompletableFuture<?> last;
+    synchronized (this) {
+      closed = true;
+      last = running;
+    }
+    scrubber.remove(this);
+    files.cancelCompaction();
+    boolean unused = Waiting.untilDone(last, CLOSE_SECONDS);
+  }
+
+  private interface Work {
+    void run() throws IOException;
+  }
+
+  /* One that fails is still due afterwards. A failed store or checkpoint stops the replica itself. */
+  private final class Job {
+    private final String ifFailed;
+    private final Work work;
+    private volatile long restedNanos = Ticker.SYSTEM.nanos();
+    private String said = "";
+
+    Job(String ifFailed, Work work) {
+      this.ifFailed = ifFailed;
+      this.work = work;
+    }
+
+    boolean hasRested() {
+      return Ticker.SYSTEM.nanos() - restedNanos >= 0;
+    }
+
+    void begin() {
+      running =
+          CompletableFuture.runAsync(
+              this::run,
+              task -> {
+                Threads.start("kvorum-" + name + "-files", task);
+              });
+    }
+
+    private void run() {
+      long begin = Ticker.SYSTEM.nanos();
+      try {
+        work.run();
+        said = "";
+      } catch (IOException | RuntimeException e) {
+        if (!closed && !said.equals(e.toString())) {
+          said = e.toString();
+          LOG.warn("{}: {}: {}", name, ifFailed, e.getMessage());
+        }
+      } finally {
+        long end = Ticker.SYSTEM.nanos();
+        restedNanos = end + Math.max(SHORTEST_REST_NANOS, RESTS * (end - begin));
+      }
+    }
+  }
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.disk;
+
+import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.submit.DiskReserve;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Whether this replica's disk lets it lead a group; the package has the rules. Thread-safe. */
+public final class Fitness {
+
+  /** A fact of a replica's condition: its longest recent wait for the disk, in milliseconds. */
+  public static final String DISK_WAIT = "disk-wait";
+
+  private static final Logger LOG = LoggerFactory.getLogger(Fitness.class);
+
+  /** Sound disks stall for fractions of a second, however short the election timeout is. */
+  private static final long SHORTEST_TIMEOUT_MILLIS = 1_000;
+
+  private static final int SLOW_TICKS = 2 * DiskWaits.TIMEOUT;
+  private static final int HANGING_TICKS = 10 * DiskWaits.TIMEOUT;
+  private static final int STAND_BACK_TICKS = 3 * DiskWaits.TIMEOUT;
+  private static final int LONGEST_PAUSE_TICKS = 30 * DiskWaits.TIMEOUT;
+
+  /** So many times quicker another disk must be. */
+  private static final int MARGIN = 4;
+
+  /** The group as this replica sees it. No method blocks. */
+  public interface Group {
+    /** This replica. */
+    String self();
+
+    /** The leader that this replica knows. */
+    Optional<String> leader();
+
+    /** The replicas that vote. */
+    Voters voters();
+
+    /** The conditions of the other voters that answer in time, by name. Never fails. */
+    CompletableFuture<Map<String, PeerAnswer.Condition>> conditions();
+
+    /** Moves leadership from this replica to the best of these. */
+    CompletableFuture<Void> handOverTo(Set<String> successors);
+
+    /** Keeps this replica from beginning an election, or lets it again. */
+    void standBack(boolean back);
+  }
+
+  private final Group group;
+  private final DiskReserve reserve;
+  private final Supplier<Optional<String>> damage;
+  private final List<DiskWaits> waits;
+  private final long tickMillis;
+
+  // Guarded by this.
+  private boolean outpaced;
+  private boolean consulting;
+  private long tickedMillis;
+  private int leaderless;
+  private int pause;
+  private int nextPause = DiskWaits.TIMEOUT;
+  private boolean wasUnfit;
+
+  /**
+   * @param damage tells which file is damaged
+   * @param writers of log and store, as {@link DiskWaits} samples them
+   */
+  public Fitness(
+      Group group,
+      long electionMillis,
+      DiskReserve reserve,
+      Supplier<Optional<String>> damage,
+      List<LongSupplier> writers) {
+    this.group = group;
+    this.reserve = reserve;
+    this.damage = damage;
+    this.waits = writers.stream().map(DiskWaits::new).toList();
+    this.tickMillis = Math.max(electionMillis, SHORTEST_TIMEOUT_MILLIS) / DiskWaits.TIMEOUT;
+  }
+
+  /** Begins; once. It ends with the timer. */
+  public void start(Scheduler scheduler) {
+    scheduler.every(
+        TimeUnit.MILLISECONDS.toNanos(tickMillis),
+        () -> tick(TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos())));
+  }
+
+  /** Why this replica should not lead; empty if it may. */
+  public synchronized Optional<String> unfit() {
+    if (reserve.isLow()) {
+      return Optional.of(
+          "writes are refused: "
+              + reserve.freeBytes()
+              + " bytes are left on the disk, "
+              + reserve.reserveBytes()
+              + " are kept in reserve");
+    } else if (outpaced || hangs()) {
+      return Optional.of(
+          "the disk is slow or hangs: a write has waited for " + waitMillis() + " ms");
+    }
+    return damage.get();
+  }
+
+  /** See {@link #DISK_WAIT}. */
+  public synchronized long waitMillis() {
+    return tickMillis * waits.stream().mapToInt(DiskWaits::longest).max().orElse(0);
+  }
+
+  private boolean isSlow() {
+    return waits.stream().mapToInt(DiskWaits::slow).sum() >= SLOW_TICKS;
+  }
+
+  private boolean hangs() {
+    return waits.stream().anyMatch(writer -> writer.current() >= HANGING_TICKS);
+  }
+
+  void tick(long nowMillis) {
+    reserve.look();
+    if (sample(nowMillis)) {
+      CompletableFuture<Void> unused =
+          group
+              .conditions()
+              .thenApply(this::successors)
+              .thenCompose(
+                  successors ->
+                      successors.isEmpty()
+                          ? CompletableFuture.<Void>completedFuture(null)
+                          : group.handOverTo(successors))
+              .whenComplete((nothing, error) -> consulted(error));
+    }
+  }
+
+  /* True if the others are to be asked now. */
+  private synchronized boolean sample(long nowMillis) {
+    // A late tick says that the process lacks the processor, and its writers may lack it too.
+    boolean punctual = nowMillis - tickedMillis < 2 * tickMillis;
+    tickedMillis = nowMillis;
+    waits.forEach(writer -> writer.tick(punctual));
+    outpaced &= isSlow();
+
+    Optional<String> unfit = unfit();
+    if (unfit.isPresent() != wasUnfit) {
+      wasUnfit = unfit.isPresent();
+      LOG.warn(
+          "{}: {}",
+          group.self(),
+          unfit.map(why -> "unfit to lead: " + why).orElse("fit to lead again"));
+    }
+    leaderless = group.leader().isPresent() ? 0 : leaderless + 1;
+    group.standBack(
+        wasUnfit && leaderless < STAND_BACK_TICKS); // it may be the only one that can win
+
+    pause = Math.max(0, pause - 1);
+    boolean consults = !consulting && pause == 0 && (isSlow() || (wasUnfit && leads()));
+    consulting |= consults;
+    return consults;
+  }
+
+  private boolean leads() {
+    return group.leader().equals(Optional.of(group.self()));
+  }
+
+  /* Empty if leadership is to stay where it is. */
+  private synchronized Set<String> successors(Map<String, PeerAnswer.Condition> others) {
+    Map<String, PeerAnswer.Condition> fit = new TreeMap<>(others);
+    fit.values().removeIf(other -> other.fact(PeerAnswer.Condition.UNFIT).isPresent());
+    Map<String, PeerAnswer.Condition> quick = new TreeMap<>(fit);
+    quick.values().removeIf(other -> !isFarQuicker(other));
+    Voters voters = group.voters();
+    outpaced = isSlow() && voters.isMajority(quick.keySet());
+    Map<String, PeerAnswer.Condition> better = outpaced || hangs() ? quick : fit;
+    if (!leads() || unfit().isEmpty() || !voters.isMajority(better.keySet())) {
+      return Set.of();
+    }
+    better.values().removeIf(other -> other.fact(PeerAnswer.Condition.BEHIND).isPresent());
+    return better.keySet();
+  }
+
+  /* An older version tells no wait. It never hands back either, so it counts as quick. */
+  private boolean isFarQuicker(PeerAnswer.Condition other) {
+    return Long.parseLong(other.fact(DISK_WAIT).orElse("0")) <= waitMillis() / MARGIN;
+  }
+
+  /* Writes wait during an attempt to hand over, so attempts that fail become rare. */
+  private synchronized void consulted(@Nullable Throwable error) {
+    consulting = false;
+    if (error == null) {
+      pause = DiskWaits.TIMEOUT / 2;
+      nextPause = DiskWaits.TIMEOUT;
+    } else {
+      LOG.info(
+          "{}: leadership was not handed over: {}", group.self(), CompletionCause.reason(error));
+      pause = nextPause;
+      nextPause = Math.min(2 * nextPause, LONGEST_PAUSE_TICKS);
+    }
+  }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.disk;
+
+import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.raft.internal.blob.NodeBlobs;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Has all files of a node verified, one after the other, round after round. Thread-safe. */
+public final class Scrubber {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
+  private static final long BYTES_PER_SECOND = 8L << 20;
+
+  /** A shorter file costs the disk as much as one of this length. */
+  private static final long LEAST_BYTES = 64L << 10;
+
+  /** The pause after a round is so many times as long as the round, within bounds. */
+  private static final int PAUSES = 20;
+
+  private static final long SHORTEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long LONGEST_PAUSE_NANOS = TimeUnit.DAYS.toNanos(1);
+
+  /** The owner of some files. */
+  public interface Owner {
+    /** A check for each file. It reads the file, acts on damage, and returns the bytes read. */
+    List<LongSupplier> checks() throws IOException;
+  }
+
+  private final Set<Owner> owners = new CopyOnWriteArraySet<>();
+
+  // Of the step that is under way: there is one at a time.
+  private final Deque<Owner> round = new ArrayDeque<>();
+  private final Deque<LongSupplier> checks = new ArrayDeque<>();
+  private long roundNanos;
+
+  /** Begins with the parts of large values, and reads on their threads. It ends with the timer. */
+  public static Scrubber start(Scheduler scheduler, NodeBlobs parts) {
+    BlobStore store = parts.store();
+    Scrubber scrubber = new Scrubber();
+    scrubber.add(
+        () ->
+            store.find(hash -> true).stream()
+                .<LongSupplier>map(hash -> () -> store.verify(hash))
+                .toList());
+    scrubber.stepAfter(SHORTEST_PAUSE_NANOS, scheduler, parts.threads());
+    return scrubber;
+  }
+
+  Scrubber() {}
+
+  void add(Owner owner) {
+    owners.add(owner);
+  }
+
+  void remove(Owner owner) {
+    owners.remove(owner);
+  }
+
+  private void stepAfter(long nanos, Scheduler scheduler, Executor threads) {
+    scheduler.later(nanos, () -> threads.execute(() -> stepAfter(step(), scheduler, threads)));
+  }
+
+  /** Verifies the next file; returns the pause before the next step, in nanoseconds. */
+  long step() {
+    if (round.isEmpty() && checks.isEmpty()) {
+      round.addAll(shuffled(owners));
+      roundNanos = 0;
+    }
+    long bytes = 0;
+    try {
+      while (checks.isEmpty() && !round.isEmpty()) {
+        checks.addAll(shuffled(round.remove().checks()));
+      }
+      bytes = checks.isEmpty() ? 0 : checks.remove().getAsLong();
+    } catch (IOException | RuntimeException e) { // a group has closed or stopped meanwhile
+      LOG.debug("files are verified in the next round", e);
+    }
+    long nanos = (long) (1e9 * Math.max(bytes, LEAST_BYTES) / BYTES_PER_SECOND);
+    roundNanos += nanos;
+    return round.isEmpty() && checks.isEmpty()
+        ? Math.max(SHORTEST_PAUSE_NANOS, Math.min(PAUSES * roundNanos, LONGEST_PAUSE_NANOS))
+        : nanos;
+  }
+
+  /* A node that restarts before the end of each round still comes to every file. */
+  private static <T> List<T> shuffled(Collection<T> all) {
+    List<T> list = new ArrayList<>(all);
+    Collections.shuffle(list);
+    return list;
+  }
+}

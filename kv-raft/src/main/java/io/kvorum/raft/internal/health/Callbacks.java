@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.health;
+
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.submit.DiskReserve;
+import io.kvorum.raft.observe.NodeListener;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls a user's listener, in a thread that does nothing else. The thread compares what is true
+ * with what it has told: so nothing queues up behind a listener that is slow.
+ */
+public final class Callbacks implements AutoCloseable {
+
+  /** Nobody tells that a disk has filled, or that a leader was lost. */
+  private static final long LOOK_MILLIS = 1_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
+
+  private final NodeListener listener;
+  private final Supplier<Optional<String>> leader;
+  private final DiskReserve reserve;
+  private final Supplier<Optional<Throwable>> failure;
+  private final Thread thread;
+  private volatile Supplier<? extends Map<String, Throwable>> groups = Map::of;
+
+  // Guarded by this.
+  private boolean woken;
+  private boolean closed;
+
+  // Of the thread: what it has told.
+  private Optional<String> toldLeader = Optional.empty();
+  private boolean toldLow;
+  private final Map<String, Throwable> toldGroups = new HashMap<>();
+
+  /**
+   * @param node as it stands in the log
+   * @param failure why the replica has stopped, if it has
+   */
+  public Callbacks(
+      String node,
+      NodeListener listener,
+      Supplier<Optional<String>> leader,
+      DiskReserve reserve,
+      Supplier<Optional<Throwable>> failure) {
+    this.listener = listener;
+    this.leader = leader;
+    this.reserve = reserve;
+    this.failure = failure;
+    this.thread = Threads.create("kvorum-" + node + "-listener", this::run);
+  }
+
+  /** Looks after further groups of the node, too: this tells which have failed, and why. */
+  public void watchOver(Supplier<? extends Map<String, Throwable>> failures) {
+    groups = failures;
+  }
+
+  /** Begins; once. */
+  public void start() {
+    thread.start();
+  }
+
+  /** Something may have changed. Does not wait. */
+  public synchronized void wake() {
+    woken = true;
+    notifyAll();
+  }
+
+  /** Whether the calling thread runs the listener. */
+  public boolean isOwn() {
+    return Thread.currentThread() == thread;
+  }
+
+  /** The listener is told nothing more after the call that is under way. Does not wait for it. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    notifyAll();
+  }
+
+  private void run() {
+    while (true) {
+      Optional<Throwable> reason = failure.get();
+      if (reason.isPresent()) {
+        tell(() -> listener.failed(reason.get()));
+        return;
+      } else if (isClosed()) {
+        return;
+      }
+      tellLeader(leader.get());
+      reserve.look();
+      tellDisk(reserve.isLow());
+      tellGroups(groups.get());
+      awaitNext();
+    }
+  }
+
+  private synchronized boolean isClosed() {
+    return closed;
+  }
+
+  private void tellLeader(Optional<String> now) {
+    if (!now.equals(toldLeader)) {
+      toldLeader = now;
+      tell(() -> listener.leaderChanged(now));
+    }
+  }
+
+  private void tellDisk(boolean isLow) {
+    if (isLow != toldLow) {
+      toldLow = isLow;
+      tell(() -> listener.diskLow(isLow, reserve.freeBytes(), reserve.reserveBytes()));
+    }
+  }
+
+  /* One that was started again may fail again. */
+  private void tellGroups(Map<String, Throwable> failed) {
+    toldGroups.values().retainAll(failed.values());
+    failed.forEach(
+        (name, reason) -> {
+          if (toldGroups.put(name, reason) != reason) {
+            tell(() -> listener.groupFailed(name, reason));
+          }
+        });
+  }
+
+  private static void tell(Runnable call) {
+    try {
+      call.run();
+    } catch (Throwable e) { // of a user, and nothing depends on it
+      LOG.warn("a listener of this replica threw", e);
+    }
+  }
+
+  private synchronized void awaitNext() {
+    long end = Ticker.SYSTEM.nanos() + TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS);
+    while (!woken && !closed) {
+      long millis = TimeUnit.NANOSECONDS.toMillis(end - Ticker.SYSTEM.nanos());
+      if (millis <= 0) {
+        break;
+      }
+      try {
+        wait(millis);
+      } catch (InterruptedException e) {
+        break; // by the listener itself: it means its own call, and that is over
+      }
+    }
+    woken = false;
+  }
+}

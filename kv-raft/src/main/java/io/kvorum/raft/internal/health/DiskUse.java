@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.health;
+
+import io.kvorum.raft.internal.submit.DiskReserve;
+import io.kvorum.raft.observe.NodeStatistics;
+import java.nio.file.Path;
+import java.util.function.LongSupplier;
+
+/** What a replica keeps on its disk. Thread-safe. */
+public final class DiskUse {
+
+  private final FolderSize log;
+  private final FolderSize checkpoints;
+  private final FolderSize parts;
+  private final LongSupplier store;
+  private final DiskReserve reserve;
+
+  /**
+   * @param log the folder of the Raft log's files
+   * @param checkpoints the folder that holds all checkpoints
+   * @param parts the folder of large values; missing in all groups of a node but the first
+   * @param store tells how long the files of the replicated store are together
+   */
+  public DiskUse(Path log, Path checkpoints, Path parts, LongSupplier store, DiskReserve reserve) {
+    this.log = new FolderSize(log);
+    this.checkpoints = new FolderSize(checkpoints);
+    this.parts = new FolderSize(parts);
+    this.store = store;
+    this.reserve = reserve;
+  }
+
+  NodeStatistics.Disk now() {
+    reserve.look();
+    return new NodeStatistics.Disk(
+        log.bytes(),
+        checkpoints.bytes(),
+        store.getAsLong() + parts.bytes(),
+        reserve.freeBytes(),
+        reserve.reserveBytes());
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.health;
+
+import io.kvorum.raft.internal.disk.Fitness;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.submit.DiskReserve;
+import io.kvorum.raft.observe.HealthAnswer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Whether a replica may go on, and whether it can serve. Thread-safe. */
+public final class Health {
+
+  private final GroupServer server;
+  private final CaughtUp caughtUp;
+  private final DiskReserve reserve;
+  private final Fitness fitness;
+  private final Serving serving;
+  private volatile Optional<FurtherGroups> further = Optional.empty();
+
+  public Health(
+      GroupServer server,
+      CaughtUp caughtUp,
+      DiskReserve reserve,
+      Fitness fitness,
+      Serving serving) {
+    this.server = server;
+    this.caughtUp = caughtUp;
+    this.reserve = reserve;
+    this.fitness = fitness;
+    this.serving = serving;
+  }
+
+  /** This is the first group of a node, and answers for these too from now on. */
+  public void include(FurtherGroups groups) {
+    further = Optional.of(groups);
+  }
+
+  /** Whether this replica may go on as it is; if not, only another start can help. */
+  public HealthAnswer live() {
+    return serving
+        .failure()
+        .map(why -> HealthAnswer.no("the replica has stopped for good: " + why.getMessage()))
+        .orElseGet(() -> HealthAnswer.yes("the replica runs"));
+  }
+
+  /** Whether calls on this replica can be expected to succeed now. */
+  public HealthAnswer ready() {
+    reserve.look();
+    return ended()
+        .or(fitness::unfit)
+        .or(caughtUp::behind)
+        .or(this::groupsBehind)
+        .map(HealthAnswer::no)
+        .orElseGet(() -> HealthAnswer.yes(role() + caughtUp.losses()));
+  }
+
+  /** What this replica tells the others of itself. Never blocks. */
+  public PeerAnswer.Condition condition() {
+    Map<String, String> facts = new HashMap<>();
+    further.ifPresent(groups -> facts.putAll(groups.facts()));
+    groupsBehind().ifPresent(why -> facts.put(PeerAnswer.Condition.GROUPS_BEHIND, why));
+    ended().or(caughtUp::behind).ifPresent(why -> facts.put(PeerAnswer.Condition.BEHIND, why));
+    fitness.unfit().ifPresent(why -> facts.put(PeerAnswer.Condition.UNFIT, why));
+    facts.put(Fitness.DISK_WAIT, Long.toString(fitness.waitMillis()));
+    return new PeerAnswer.Condition(facts);
+  }
+
+  private Optional<String> ended() {
+    HealthAnswer live = live();
+    if (!live.isYes()) {
+      return Optional.of(live.reason());
+    }
+    return serving.isClosing() ? Optional.of("the replica is closed") : Optional.empty();
+  }
+
+  private Optional<String> groupsBehind() {
+    return further.flatMap(FurtherGroups::behind);
+  }
+
+  private String role() {
+    return server.isElected()
+        ? "the replica leads"
+        : "the replica follows " + server.leader().orElse("the leader");
+  }
+}

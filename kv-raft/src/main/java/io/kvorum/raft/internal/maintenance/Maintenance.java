@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.maintenance;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.clock.ClockQuestions;
+import io.kvorum.raft.internal.clock.GroupClock;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that looks, every now and then, whether time asks for something. What it proposes goes
+ * straight to this replica's server if that leads: past the bounds for users' writes and the disk's
+ * reserve, because it is small, one at a time, and what gives a full disk space again.
+ */
+public final class Maintenance implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
+
+  /** How long after its time something can be read that has expired, in a quiet group, at most. */
+  private static final Duration LOOK_PERIOD = Duration.ofMillis(250);
+
+  private static final Duration SHORTEST_PERIOD = Duration.ofMillis(100);
+  private static final Duration LONGEST_PERIOD = Duration.ofSeconds(10);
+  private static final int PERIODS_PER_RETENTION = 32;
+  private static final long CLOSE_SECONDS = 30;
+  private static final long PROPOSAL_SECONDS = 60;
+
+  private final GroupServer server;
+  private final GroupClock clock;
+  private final ClockQuestions clocks;
+  private final MaintenancePlan due;
+  private final NewestCommits newestCommits;
+  private final GarbageCollection collection;
+  private final Consumer<Throwable> failed;
+  private final long periodNanos;
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private final Thread thread;
+
+  // Of the thread.
+  private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
+  private long nextRaise;
+
+  /**
+   * @param retention how long old versions can be read
+   * @param failed told when the store fails under it; the thread has ended then
+   */
+  public Maintenance(
+      GroupServer server,
+      PeerLinks links,
+      CheckpointableStore store,
+      GroupClock clock,
+      Duration retention,
+      Consumer<Throwable> failed) {
+    this.server = server;
+    this.clock = clock;
+    this.clocks = new ClockQuestions(clock, server::others, links::ask);
+    this.due = new MaintenancePlan(store, retention.toMillis());
+    this.newestCommits = new NewestCommits(retention.toNanos());
+    this.collection = new GarbageCollection(store, this::rest);
+    this.failed = failed;
+    this.periodNanos = period(retention).toNanos();
+    this.thread = Threads.create("kvorum-" + server.self() + "-upkeep", this::run);
+  }
+
+  /** Begins; once. */
+  public void start() {
+    nextRaise = Ticker.SYSTEM.nanos();
+    thread.start();
+  }
+
+  /**
+   * How often the watermark is raised at most, by the replica that leads: a thirty-second part of
+   * the retention, within 100 ms and 10 s.
+   */
+  static Duration period(Duration retention) {
+    Duration part = retention.dividedBy(PERIODS_PER_RETENTION);
+    if (part.compareTo(SHORTEST_PERIOD) < 0) {
+      return SHORTEST_PERIOD;
+    }
+    return part.compareTo(LONGEST_PERIOD) > 0 ? LONGEST_PERIOD : part;
+  }
+
+  private void run() {
+    try {
+      long next = Ticker.SYSTEM.nanos() + LOOK_PERIOD.toNanos();
+      clocks.turn();
+      while (!rested(next - Ticker.SYSTEM.nanos())) {
+        clocks.turn();
+        boolean unfinished = propose();
+        next = Ticker.SYSTEM.nanos() + (unfinished ? SHORTEST_PERIOD : LOOK_PERIOD).toNanos();
+        long until = next;
+        if (!collection.run(() -> isClosing() || Ticker.SYSTEM.nanos() - until >= 0)) {
+          LOG.trace("the collection goes on after the next look");
+        }
+      }
+    } catch (RuntimeException | Error e) {
+      if (!isClosing()) {
+        failed.accept(e);
+      }
+    }
+  }
+
+  /**
+   * True when there may be more to do soon: what has expired, and large values that nobody can read
+   * any more, are taken in bounded parts. A watermark is raised once in a period, however much is
+   * written.
+   */
+  private boolean propose() {
+    long newest = due.store().lastCommitTs();
+    long newestBefore = newestCommits.seen(Ticker.SYSTEM.nanos(), newest); // of followers, too
+    if (!server.isReadyLeader()) {
+      return false;
+    }
+    if (!proposal.isDone()) {
+      return true;
+    }
+    clock.logIsAt(LogTime.millisOf(newest));
+    long millis = clock.millis();
+    boolean mayRaise = Ticker.SYSTEM.nanos() - nextRaise >= 0;
+    Optional<Request> raise = mayRaise ? due.raise(millis, newestBefore) : Optional.empty();
+    if (raise.isPresent()) {
+      nextRaise = Ticker.SYSTEM.nanos() + periodNanos;
+    }
+    Optional<Request> request = raise.isPresent() ? raise : due.rest(millis);
+    request.ifPresent(this::propose);
+    return request.isPresent();
+  }
+
+  /* Whether it was carried out, the store will tell at the next look. */
+  private void propose(Request request) {
+    proposal =
+        server
+            .propose(new MaintenanceCommand(Commands.of(request)))
+            .orTimeout(PROPOSAL_SECONDS, TimeUnit.SECONDS)
+            .handle(
+                (reply, error) -> {
+                  if (error != null || !reply.isSuccess()) {
+                    LOG.debug("{} was not carried out: {} {}", request, reply, error);
+                  }
+                  return reply;
+                });
+  }
+
+  private void rest(long nanos) {
+    boolean unused = rested(nanos);
+  }
+
+  /** Waits; true once this is closing. */
+  private boolean rested(long nanos) {
+    try {
+      return closing.await(nanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException("nobody interrupts this thread", e);
+    }
+  }
+
+  private boolean isClosing() {
+    return closing.getCount() == 0;
+  }
+
+  /** Ends the thread, and waits until it has; the store must still be open. */
+  @Override
+  public void close() {
+    closing.countDown();
+    if (thread == Thread.currentThread()) {
+      return;
+    }
+    try {
+      thread.join(TimeUnit.SECONDS.toMillis(CLOSE_SECONDS));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.maintenance;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.interpret.RecordedCommit;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Request;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Finds what the passing of time asks for. Costs a few lookups, whatever the store holds.
+ *
+ * @param retentionMillis how long old versions can be read
+ */
+record MaintenancePlan(CheckpointableStore store, long retentionMillis) {
+
+  /** What a leader should propose at this time by its clock; empty: nothing would come of it. */
+  Optional<Request> at(long epochMillis) {
+    Optional<Request> raise = raise(epochMillis, store.lastCommitTs());
+    return raise.isPresent() ? raise : rest(epochMillis);
+  }
+
+  /**
+   * A higher watermark, if something can be collected by it.
+   *
+   * @param highest what may still be read: however old the newest commit is in a quiet group, it is
+   *     what a read that begins now reads at
+   */
+  Optional<Request> raise(long epochMillis, long highest) {
+    long target = Math.min(LogTime.before(now(epochMillis), retentionMillis), highest);
+    return canCollect(store.minRetainedTs(), target)
+        ? Optional.of(new Request.Watermark(target))
+        : Optional.empty();
+  }
+
+  /**
+   * A proposal for expired sessions, locks and large values. Each one handles a bounded number, so
+   * more may be due right after it.
+   */
+  Optional<Request> rest(long epochMillis) {
+    if (StateReads.isSweepDue(store)) {
+      return Optional.of(new Request.Watermark(store.minRetainedTs()));
+    }
+    // Sessions, locks and uploads are looked at by whatever entry comes next.
+    return StateReads.nextDue(store) <= now(epochMillis) || isValueOver(epochMillis)
+        ? Optional.of(new Request.Clock(0))
+        : Optional.empty();
+  }
+
+  /**
+   * Whether a value has expired that can still be read, because no commit has reached its expiry.
+   * The store has an index of what is garbage when, and above the newest commit there is nothing in
+   * it but expiries.
+   */
+  private boolean isValueOver(long epochMillis) {
+    OptionalLong next = store.nextGarbageTs(store.lastCommitTs());
+    return isWithin(next, LogTime.ofMillis(epochMillis))
+        && next.getAsLong() > store.lastCommitTs(); // or a commit that came meanwhile was found
+  }
+
+  private long now(long epochMillis) {
+    return Math.max(LogTime.ofMillis(epochMillis), store.lastCommitTs());
+  }
+
+  /** Whether something is to be collected that only a watermark of {@code target} allows. */
+  private boolean canCollect(long watermark, long target) {
+    return target > watermark
+        && (isWithin(RecordedCommit.oldest(store), target)
+            || isWithin(store.nextGarbageTs(watermark), target));
+  }
+
+  private static boolean isWithin(OptionalLong ts, long target) {
+    return ts.isPresent() && ts.getAsLong() <= target;
+  }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.member;
+
+import io.kvorum.raft.internal.tls.RateLimitedLog;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/** How far a replica may take part in each of its groups. Any thread. */
+public final class Eligibilities {
+
+  private static final VotingEligibility NONE = new VotingEligibility();
+
+  private final Map<ByteString, Group> groups = new ConcurrentHashMap<>();
+  private final RateLimitedLog warnings =
+      new RateLimitedLog(LoggerFactory.getLogger(Eligibilities.class));
+
+  private record Group(VotingEligibility eligibility, Supplier<@Nullable UUID> history) {}
+
+  /**
+   * Begins with a replica that hears nobody of this group.
+   *
+   * @param history tells the id of the replica's history, once there is one
+   */
+  public VotingEligibility begin(RaftGroupId group, Supplier<@Nullable UUID> history) {
+    VotingEligibility eligibility = new VotingEligibility();
+    groups.put(group.toByteString(), new Group(eligibility, history));
+    return eligibility;
+  }
+
+  /** Hears nobody of this group any more. */
+  public void end(RaftGroupId group) {
+    groups.remove(group.toByteString());
+  }
+
+  /** Whether all have their rights: the logs may tell the past as long as one has not. */
+  boolean areComplete() {
+    return groups.values().stream().map(Group::eligibility).allMatch(VotingEligibility::isComplete);
+  }
+
+  /**
+   * For the group of a message; one that allows nothing if that group is not here, or the sender
+   * has another history.
+   */
+  VotingEligibility of(RaftRpcRequestProto request) {
+    Group group = groups.get(request.getRaftGroupId().getId());
+    if (group == null) {
+      return NONE;
+    }
+    UUID own = group.history().get();
+    UUID senders = SenderFields.history(request);
+    if (own == null || senders == null || own.equals(senders)) {
+      return group.eligibility();
+    }
+    warnings.say(
+        "messages of replica "
+            + request.getRequestorId().toStringUtf8()
+            + " are refused: it has history "
+            + senders
+            + ", this replica has "
+            + own);
+    return NONE;
+  }
+
+  /** The header of a request that this replica sends, with the id of its history. */
+  RaftRpcRequestProto.Builder stamp(RaftRpcRequestProto header) {
+    Group group = groups.get(header.getRaftGroupId().getId());
+    UUID own = group == null ? null : group.history().get();
+    return own == null
+        ? header.toBuilder()
+        : header.toBuilder().setUnknownFields(SenderFields.ofHistory(own));
+  }
+}

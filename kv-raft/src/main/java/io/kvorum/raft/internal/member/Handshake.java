@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.member;
+
+import io.kvorum.raft.internal.clock.GroupClock;
+import io.kvorum.raft.internal.rpc.HostNames;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.Refusal;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Tells other replicas how this one stands to its group. Any thread. */
+public final class Handshake {
+
+  private final Memory memory;
+  private final PeerIncarnations incarnations;
+  private final VotingEligibility eligibility;
+  private final LongSupplier raftTerm;
+  private final GroupClock clock;
+  private final Supplier<? extends Map<String, String>> members;
+  private final BiConsumer<String, String> moved;
+  private final Set<String> welcome = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param raftTerm tells the term of this replica's Raft server
+   * @param members tells the address of each member by name, as far as this replica knows
+   * @param moved told the address of a replica that was reached at another one before
+   */
+  public Handshake(
+      Memory memory,
+      PeerIncarnations incarnations,
+      VotingEligibility eligibility,
+      LongSupplier raftTerm,
+      Supplier<? extends Map<String, String>> members,
+      BiConsumer<String, String> moved,
+      GroupClock clock) {
+    this.memory = memory;
+    this.incarnations = incarnations;
+    this.eligibility = eligibility;
+    this.raftTerm = raftTerm;
+    this.members = members;
+    this.moved = moved;
+    this.clock = clock;
+    // One that greeted before a restart does not do it again, and may be a newer member than any
+    // that this replica's log names: it may lead now.
+    this.welcome.addAll(incarnations.names());
+  }
+
+  /** Answers a replica that has started; waits for the disk. */
+  public PeerAnswer answer(PeerRequest.Greeting greeting) {
+    Map<String, String> addresses = members.get();
+    Set<String> own = addresses.keySet();
+    if (areStrangers(own, greeting.members())) {
+      return new PeerAnswer.Refused(
+          Refusal.UNAVAILABLE,
+          "the replica at this address belongs to the group of "
+              + String.join(", ", new TreeSet<>(own))
+              + ", not to that of "
+              + String.join(", ", greeting.members()));
+    }
+    HostNames.check(greeting.address());
+    welcome.add(greeting.asker());
+    Incarnation start = Incarnation.parse(greeting.start());
+    boolean outdated =
+        incarnations.meet(
+            greeting.asker(),
+            start,
+            greeting.remembers(),
+            greeting.address(),
+            addresses.get(greeting.asker()));
+    String elsewhere = incarnations.moved().get(greeting.asker());
+    if (elsewhere != null) {
+      moved.accept(greeting.asker(), elsewhere);
+    }
+    boolean together = !greeting.remembers() && memory.beganWith().contains(start);
+    return new PeerAnswer.Acquainted(
+        term(), memory.remembers(), outdated, together, memory.isAfterRemoval(), clock.ownMillis());
+  }
+
+  /** Answers a replica that is no member and may not become one, and keeps nothing of it. */
+  public PeerAnswer answerOutsider() {
+    return new PeerAnswer.Acquainted(
+        term(), memory.remembers(), false, false, memory.isAfterRemoval(), clock.ownMillis());
+  }
+
+  /** What this host's clock shows. */
+  public long ownMillis() {
+    return clock.ownMillis();
+  }
+
+  /** Whether messages of Raft from this replica are listened to. */
+  boolean knows(String replica) {
+    // Asked for each message: the members are looked up once for each replica.
+    return welcome.contains(replica)
+        || ((members.get().containsKey(replica) || eligibility.follows(replica))
+            && welcome.add(replica));
+  }
+
+  /*
+   * Members change one at a time, and a replica that was away may know only the old ones. But two
+   * groups of which neither contains the other, and that share nobody but the one that is asked,
+   * are two groups in which one address stands by mistake.
+   */
+  private static boolean areStrangers(Set<String> own, Set<String> others) {
+    Set<String> shared = new TreeSet<>(own);
+    shared.retainAll(others);
+    return shared.size() < 2 && !own.containsAll(others) && !others.containsAll(own);
+  }
+
+  /**
+   * Answers a replica that asks whether it still leads: with a term that this one has not left
+   * behind in a vote, forgotten ones included.
+   *
+   * @param promiseMillis how long it will support no other leader
+   */
+  public PeerAnswer term(long promiseMillis) {
+    return eligibility.hears()
+        ? new PeerAnswer.Term(term(), promiseMillis)
+        : new PeerAnswer.Refused(
+            Refusal.NOT_LEADER, "this replica does not know yet what it has promised");
+  }
+
+  /** The term that it would answer; empty if it would refuse. */
+  public OptionalLong knownTerm() {
+    return eligibility.hears() ? OptionalLong.of(term()) : OptionalLong.empty();
+  }
+
+  private long term() {
+    return Math.max(raftTerm.getAsLong(), eligibility.floor());
+  }
+}

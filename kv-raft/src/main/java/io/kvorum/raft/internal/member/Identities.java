@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.member;
+
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.tls.RateLimitedLog;
+import io.kvorum.raft.internal.tls.Right;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares who a message claims to come from with the certificate of its connection. A certificate
+ * speaks for the members at its hosts. Without TLS every claim is believed. Any thread.
+ */
+public final class Identities {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Identities.class);
+
+  private final KnownMembers members;
+  private final RateLimitedLog warnings = new RateLimitedLog(LOG);
+
+  public Identities(KnownMembers members) {
+    this.members = members;
+  }
+
+  /** Whether the one at the other end may speak for this member; the log tells when not. */
+  boolean isThat(String member, PeerIdentity sender) {
+    return denial(member, sender).isEmpty();
+  }
+
+  /** Whether the one at the other end is proven to be a member, whichever it is. */
+  boolean isMember(PeerIdentity sender) {
+    return sender.isProven() && members.addresses().values().stream().anyMatch(sender::isAt);
+  }
+
+  /** Whether no member of this name is known; the others are asked for it then. */
+  boolean isUnknown(String replica) {
+    if (members.addresses().containsKey(replica)) {
+      return false;
+    }
+    members.askOthers();
+    return true;
+  }
+
+  /** Why the one at the other end does not count as a member; empty when it does. */
+  public Optional<String> whyNoMember(PeerIdentity sender) {
+    if (!sender.isProven() || isMember(sender)) {
+      return Optional.empty();
+    }
+    members.askOthers();
+    return Optional.of(
+        "who has "
+            + sender
+            + " is no member, and the access rule does not allow it this; the members are "
+            + members.addresses());
+  }
+
+  /**
+   * Whether a greeting is of a replica that is no member and may not become one. It passes if that
+   * replica takes itself for a member, so that it can find out that it was removed.
+   */
+  public boolean isOutsider(PeerRequest.Greeting greeting, PeerIdentity sender) {
+    return !sender.mayJoinAt(greeting.address()) && isUnknown(greeting.asker());
+  }
+
+  /**
+   * Why a request is refused that names its asker, or is for members alone; empty when it is not.
+   */
+  public Optional<String> denial(PeerRequest request, PeerIdentity sender) {
+    if (!sender.isProven()) {
+      return Optional.empty();
+    } else if (request instanceof PeerRequest.Greeting greeting) {
+      return denialOfGreeting(greeting, sender);
+    } else if (request instanceof PeerRequest.TermProbe probe) {
+      return denial(probe.asker(), sender);
+    } else if (request instanceof PeerRequest.ReadIndex read) {
+      if (!isUnknown(read.asker())) { // its term counts towards a majority
+        return denial(read.asker(), sender);
+      } else if (sender.may(Right.READ) || sender.may(Right.JOIN)) {
+        return Optional.empty();
+      }
+    }
+    return whyNoMember(sender).flatMap(this::refused);
+  }
+
+  private Optional<String> denialOfGreeting(PeerRequest.Greeting greeting, PeerIdentity sender) {
+    String known = members.addresses().get(greeting.asker());
+    if (sender.mayJoinAt(greeting.address())
+        || (known == null ? greeting.remembers() : sender.isAt(known))) {
+      return Optional.empty();
+    }
+    return refused(
+        "who has "
+            + sender
+            + " may not be replica "
+            + greeting.asker()
+            + " at "
+            + greeting.address()
+            + ": both the certificate and allowJoin of the access rule must name that host");
+  }
+
+  private Optional<String> denial(String member, PeerIdentity sender) {
+    String address = members.addresses().get(member);
+    if (address != null && sender.isAt(address)) {
+      return Optional.empty();
+    }
+    return refused(
+        "who has "
+            + sender
+            + " is not replica "
+            + member
+            + (address == null ? ", which is no member" : " at " + address));
+  }
+
+  private Optional<String> refused(String why) {
+    members.askOthers();
+    warnings.say("a message is refused: " + why);
+    return Optional.of(why);
+  }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.member;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The members of a group whose certificates count at this replica: those of its log.
+ *
+ * <p>A replica that was away may know only old members, and a new one may lead. So it can ask the
+ * members that it knows for the others. Their word holds until they or the log say otherwise.
+ * Thread-safe.
+ */
+public final class KnownMembers {
+
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long ANSWER_SECONDS = 2;
+
+  private final UUID group;
+  private final Supplier<? extends Map<String, String>> logged;
+  private final BooleanSupplier leads;
+  private final BooleanSupplier isAdmitted;
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
+
+  /* Until it is admitted a replica may read the log from its beginning, with members long gone. */
+  private final Map<String, String> sinceStart;
+  private final Map<String, String> heard = new ConcurrentHashMap<>();
+  private final AtomicBoolean asking = new AtomicBoolean();
+  private volatile long askedNanos = Ticker.SYSTEM.nanos() - PAUSE_NANOS;
+
+  /**
+   * @param group id of the Raft group
+   * @param logged tells the address of each member by name; during a change also of one that leaves
+   * @param leads whether this replica does
+   * @param isAdmitted whether its {@link VotingEligibility} is complete
+   * @param links ask another member
+   */
+  public KnownMembers(
+      UUID group,
+      Supplier<? extends Map<String, String>> logged,
+      BooleanSupplier leads,
+      BooleanSupplier isAdmitted,
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
+    this.group = group;
+    this.logged = logged;
+    this.leads = leads;
+    this.isAdmitted = isAdmitted;
+    this.links = links;
+    this.sinceStart = new ConcurrentHashMap<>(logged.get());
+  }
+
+  /** The address of each, by name. */
+  Map<String, String> addresses() {
+    Map<String, String> own = own();
+    heard.keySet().removeIf(member -> own.containsKey(member) || leads.getAsBoolean());
+    if (heard.isEmpty()) {
+      return own;
+    }
+    askOthers(); // whether it is still so
+    Map<String, String> all = new TreeMap<>(heard);
+    all.putAll(own);
+    return all;
+  }
+
+  private Map<String, String> own() {
+    if (isAdmitted.getAsBoolean()) {
+      return logged.get();
+    }
+    sinceStart.putAll(logged.get());
+    return new TreeMap<>(sinceStart);
+  }
+
+  /** Asks for members that the log lacks, once a second at most. Does not wait. */
+  void askOthers() {
+    if (leads.getAsBoolean()
+        || Ticker.SYSTEM.nanos() - askedNanos < PAUSE_NANOS
+        || asking.getAndSet(true)) {
+      return;
+    }
+    askedNanos = Ticker.SYSTEM.nanos();
+    Set<String> asked = Set.copyOf(own().keySet());
+    List<PeerAnswer.Members> answers = new CopyOnWriteArrayList<>();
+    CompletableFuture<?>[] round =
+        asked.stream().map(member -> ask(member, answers)).toArray(CompletableFuture<?>[]::new);
+    var unused =
+        CompletableFuture.allOf(round)
+            .whenComplete(
+                (nothing, someAreAway) -> {
+                  believe(answers, asked);
+                  asking.set(false);
+                });
+  }
+
+  private CompletableFuture<Void> ask(String member, List<PeerAnswer.Members> answers) {
+    return links
+        .apply(member, new PeerRequest.AskMembers())
+        .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+        .thenAccept(
+            answer -> {
+              if (answer instanceof PeerAnswer.Members told && told.group().equals(group)) {
+                answers.add(told);
+              }
+            });
+  }
+
+  /* A follower may not know of a removal yet, so its word counts only if no leader has answered. */
+  private void believe(List<PeerAnswer.Members> answers, Set<String> asked) {
+    if (answers.isEmpty()) {
+      return;
+    }
+    List<PeerAnswer.Members> leaders = answers.stream().filter(KnownMembers::isOfLeader).toList();
+    Map<String, String> named = new HashMap<>();
+    (leaders.isEmpty() ? answers : leaders).forEach(told -> named.putAll(told.addresses()));
+    named.keySet().removeAll(asked); // the log may have removed one of them meanwhile
+    heard.keySet().retainAll(named.keySet());
+    heard.putAll(named);
+  }
+
+  private static boolean isOfLeader(PeerAnswer.Members told) {
+    GroupMember teller = told.members().get(told.self());
+    return teller != null && teller.leads();
+  }
+}

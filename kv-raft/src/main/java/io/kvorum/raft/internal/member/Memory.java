@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.member;
+
+import java.util.Set;
+
+/** What a replica's data directory says of itself. What changes it is durable on return. */
+public interface Memory {
+
+  /** This start of the replica. */
+  Incarnation start();
+
+  /** Whether the directory holds all that the replica has promised. */
+  boolean remembers();
+
+  /** Whether this node has deleted what it once held of the group. */
+  boolean isAfterRemoval();
+
+  /** The term up to which the replica must not vote; 0 for none. */
+  long votesAbove();
+
+  /** The starts of the others with which the group began. */
+  Set<Incarnation> beganWith();
+
+  /** The group starts for the first time, with these starts of others. */
+  void begin(Set<Incarnation> others);
+
+  /** The directory is an older copy: it has lost promises, and is a new one from now on. */
+  void forget();
+
+  /** The directory holds all that the replica has promised, but for votes up to this term. */
+  void remember(long votesAbove);
+}

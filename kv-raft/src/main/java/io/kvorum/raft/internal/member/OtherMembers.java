@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.member;
+
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.Refusal;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+
+/**
+ * The members of the group without this replica. One whose directory is new has only its settings
+ * to go by at first, and members may have joined and left since these were written. Of one thread.
+ */
+final class OtherMembers {
+
+  private static final long SHORTEST_ANSWER_MILLIS = 500;
+  private static final long LONGEST_ANSWER_MILLIS = 4_000;
+
+  private final String self;
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+
+  private long answerMillis = SHORTEST_ANSWER_MILLIS;
+
+  /* Each with the name by which it is asked, or its address if the settings do not name it. */
+  private Map<String, String> known = new TreeMap<>();
+
+  /**
+   * @param members names of all members, this replica included, as its log or its settings have
+   *     them
+   * @param peers asks a replica, by name or by address
+   */
+  OtherMembers(
+      String self,
+      Set<String> members,
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers) {
+    this.self = self;
+    this.peers = peers;
+    members.stream().filter(id -> !id.equals(self)).forEach(id -> known.put(id, id));
+  }
+
+  /** How long an answer is waited for. */
+  long answerMillis() {
+    return answerMillis;
+  }
+
+  /** Too few have answered in time, perhaps because their disks or the network are slow. */
+  void waitLonger() {
+    answerMillis = Math.min(2 * answerMillis, LONGEST_ANSWER_MILLIS);
+  }
+
+  Set<String> names() {
+    return Set.copyOf(known.keySet());
+  }
+
+  CompletableFuture<PeerAnswer> ask(String member, PeerRequest request) {
+    return peers.apply(known.getOrDefault(member, member), request);
+  }
+
+  /**
+   * Asks some of them for the members. If they name others than this replica knows, it goes by what
+   * they say, from the next time on.
+   *
+   * @return whether enough of them know the same members, see {@link Answers#enough}
+   */
+  boolean areAgreedBy(Set<String> some) {
+    Map<String, Map<String, String>> told = new ConcurrentHashMap<>();
+    CompletableFuture.allOf(
+            some.stream()
+                .map(
+                    member ->
+                        ask(member, new PeerRequest.AskMembers())
+                            .orTimeout(answerMillis, TimeUnit.MILLISECONDS)
+                            .handle((answer, e) -> told.put(member, toldBy(answer))))
+                .toArray(CompletableFuture<?>[]::new))
+        .join();
+    long agree = told.values().stream().filter(each -> each.keySet().equals(names())).count();
+    if (agree >= Answers.enough(known.size() + 1)) {
+      return true;
+    }
+    told.values().stream()
+        .filter(each -> !each.isEmpty() && !each.keySet().equals(names()))
+        .findFirst()
+        .ifPresent(this::goBy);
+    return false;
+  }
+
+  /* Nobody if there was no answer. Version 0.1 changes no members. */
+  private Map<String, String> toldBy(PeerAnswer answer) {
+    if (answer instanceof PeerAnswer.Members members) {
+      Map<String, String> others = members.addresses();
+      others.remove(self);
+      return others;
+    }
+    return answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID
+        ? known
+        : Map.of();
+  }
+
+  private void goBy(Map<String, String> told) {
+    Map<String, String> next = new TreeMap<>(told);
+    next.replaceAll((id, address) -> id.equals(known.get(id)) ? id : address);
+    known = next;
+  }
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.member;
+
+/**
+ * How a replica stands to its group, as it tells another one.
+ *
+ * @param term the highest term it knows of; 0 when it never voted and follows nobody
+ * @param remembers whether its directory holds all that it has promised
+ * @param outdatesAsker whether it has seen a later start of the asker than the one that asks
+ * @param beganWithAsker whether the asker's directory was there when the group started for the
+ *     first time, and has promised nothing since
+ * @param isAfterRemoval whether its node has deleted what it once held of the group
+ */
+record Standing(
+    long term,
+    boolean remembers,
+    boolean outdatesAsker,
+    boolean beganWithAsker,
+    boolean isAfterRemoval) {
+
+  /** Whether it has never promised anything, as far as its directory knows. */
+  boolean isNew() {
+    return term == 0 && !remembers;
+  }
+}

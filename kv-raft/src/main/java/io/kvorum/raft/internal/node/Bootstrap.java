@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+/** How a replica on an empty directory finds its group. */
+public enum Bootstrap {
+  /** The settings name the members or a group to join, or the replica has no fixed address. */
+  NAMED,
+  /** It joins the seeds. It founds a group only on a directory that was prepared for that. */
+  SEEDS,
+  /** It founds a group of one at a fixed address, unless a group calls it there. */
+  LONE,
+  /** It was to found a group of one, and joins the group that has called it. */
+  CALLED
+}

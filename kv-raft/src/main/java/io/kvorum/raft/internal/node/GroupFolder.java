@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Where a node keeps a group that is not its first one: {@code groups/NAME} in the data directory.
+ * It looks like a data directory of its own, without a node-local store. The file {@code GROUP}
+ * says that the group starts with the node, and with which members it was made: {@code
+ * n1=host:port,n2=host:port,...}. In its place stands {@code join} if the node has joined the group
+ * later. The file {@code REMOVED} stays behind when the node deletes what it holds of the group, as
+ * other nodes may still hold some. It is empty, or says {@code deleting} until all is gone.
+ */
+public record GroupFolder(String name, Path path) {
+
+  static final String FILE = "GROUP";
+  static final String REMOVED = "REMOVED";
+
+  private static final String JOIN = "join";
+  private static final String DELETING = "deleting";
+
+  private static final String GROUPS = "groups";
+
+  /** The folder of a group, there or not. */
+  public static GroupFolder of(DataDirectory node, String name) {
+    return of(node.root(), name);
+  }
+
+  static GroupFolder of(Path node, String name) {
+    return new GroupFolder(name, node.resolve(GROUPS).resolve(name));
+  }
+
+  /** Those that start with the node. */
+  public static List<GroupFolder> all(Path node) throws IOException {
+    List<GroupFolder> found = new ArrayList<>();
+    Path groups = node.resolve(GROUPS);
+    if (Files.exists(groups)) {
+      for (Path path : DurableFiles.list(groups)) {
+        if (Files.exists(path.resolve(FILE))) {
+          found.add(new GroupFolder(String.valueOf(path.getFileName()), path));
+        }
+      }
+    }
+    return found;
+  }
+
+  /**
+   * The clusters whose data a node holds, open or not: that of its first group, and one for each
+   * further group.
+   */
+  static Set<String> withStore(DataDirectory node, String cluster) {
+    Set<String> found = new TreeSet<>(Set.of(cluster));
+    try {
+      for (Path path : DurableFiles.list(node.root().resolve(GROUPS))) {
+        if (Files.exists(path.resolve("store"))) {
+          found.add(NodeSettings.clusterOf(cluster, String.valueOf(path.getFileName())));
+        }
+      }
+      return found;
+    } catch (IOException e) {
+      throw new UncheckedIOException("the groups of the node cannot be listed", e);
+    }
+  }
+
+  /** The members with which the group was made, by name; empty if the node has joined it later. */
+  public Map<String, Member> members() throws IOException {
+    String text = Files.readString(path.resolve(FILE));
+    return text.equals(JOIN) ? new LinkedHashMap<>() : Member.group(text);
+  }
+
+  /** The members in the log of a replica that has ended joining, by name; else empty. */
+  public Map<String, Member> joinedMembers(NodeSettings ofGroup) throws IOException {
+    Map<String, String> stored = StoredMembers.read(DataDirectory.log(path, ofGroup));
+    Map<String, Member> members = new LinkedHashMap<>();
+    if (stored.containsKey(ofGroup.self().id()) && hasTakenPart()) {
+      stored.forEach((id, address) -> members.put(id, Member.of(id, address)));
+    }
+    return members;
+  }
+
+  /** From now on the group starts with the node, which joins it; durable on return. */
+  public void beginToJoin() throws IOException {
+    begin(JOIN);
+  }
+
+  /** From now on the group starts with the node; durable on return. */
+  public void begin(String members) throws IOException {
+    DurableFiles.create(path);
+    DurableFiles.replace(path.resolve(FILE), members.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** From now on it does not; its data stay. Durable on return. */
+  public void end() throws IOException {
+    boolean unused = Files.deleteIfExists(path.resolve(FILE));
+    DurableFiles.sync(path);
+  }
+
+  /**
+   * Deletes what the node holds of the group, and notes durably that it has done so, unless the
+   * replica never took part.
+   */
+  public void delete() throws IOException {
+    if (wasUsed()) {
+      DurableFiles.replace(note(), DELETING.getBytes(StandardCharsets.UTF_8));
+      endDeletion();
+    } else {
+      DurableFiles.deleteTree(path);
+    }
+  }
+
+  /** Ends a deletion that was cut short, if there is one: half of a directory must not start. */
+  public void endDeletion() throws IOException {
+    if (Files.exists(note()) && Files.readString(note()).equals(DELETING)) {
+      for (Path each : DurableFiles.list(path)) {
+        if (!each.equals(note())) {
+          DurableFiles.deleteTree(each);
+        }
+      }
+      DurableFiles.replace(note(), new byte[0]);
+    }
+  }
+
+  private Path note() {
+    return path.resolve(REMOVED);
+  }
+
+  /** Whether the node has or had a replica of the group in this data directory. */
+  public boolean wasUsed() throws IOException {
+    return Files.exists(note()) || hasTakenPart();
+  }
+
+  /** Whether the folder holds a replica that has taken part in its group. */
+  public boolean hasTakenPart() throws IOException {
+    if (DurableFiles.list(path).stream().allMatch(note()::equals)) {
+      return false;
+    }
+    try {
+      return ReplicaIdentity.read(path).remembers();
+    } catch (StoreCorruptException e) {
+      return true; // nobody can say that it has not
+    }
+  }
+}

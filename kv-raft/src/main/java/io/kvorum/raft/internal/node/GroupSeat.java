@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.raft.internal.member.Identities;
+import io.kvorum.raft.internal.member.VotingEligibility;
+import io.kvorum.raft.internal.ratis.GroupMembers;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.ratis.Roster;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+
+/**
+ * The place of one group at the port of its node.
+ *
+ * @param server the group in the Raft server behind the port
+ * @param members who belongs to the group, as its log says
+ * @param links to the other replicas
+ * @param roster tells how each member does
+ * @param eligibility how far this replica may take part
+ */
+public record GroupSeat(
+    RaftPort port,
+    GroupServer server,
+    GroupMembers members,
+    PeerLinks links,
+    Roster roster,
+    VotingEligibility eligibility,
+    Identities identities) {}

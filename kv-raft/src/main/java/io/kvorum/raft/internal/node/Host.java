@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.api.SyncMode;
+import io.kvorum.raft.internal.blob.BlobRepair;
+import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.raft.internal.blob.NodeBlobs;
+import io.kvorum.raft.internal.disk.Scrubber;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.submit.DiskReserve;
+import io.kvorum.store.MemoryBudget;
+import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.db.BlockCache;
+import java.time.Duration;
+
+/**
+ * What all groups of a node share, but for the port.
+ *
+ * @param cache of the replicated stores
+ * @param privateStore the key space of this replica alone
+ * @param scheduler for all that waits
+ * @param threads run asynchronous calls, and what users hang on their futures
+ * @param reserve guards the disk
+ * @param blobs of large values
+ * @param keeper keeps them in step with the groups
+ * @param scrubber verifies the files of all groups
+ */
+public record Host(
+    NodeSettings settings,
+    NodeMemory memory,
+    DataDirectory directory,
+    BlockCache cache,
+    RocksMvccStore privateStore,
+    Scheduler scheduler,
+    CallThreads threads,
+    DiskReserve reserve,
+    NodeBlobs blobs,
+    BlobRepair keeper,
+    Scrubber scrubber) {
+
+  private static final int MOST_BLOBS = 8;
+  private static final Duration FETCH_EVERY = Duration.ofSeconds(5);
+  private static final int LOOKS = 10;
+
+  /** Opens them; {@code opened} closes them again when a later step of the start fails. */
+  public static Host open(NodeSettings settings, NodeMemory memory, Opened opened) {
+    String id = settings.self().id();
+    DataDirectory directory = opened.add(DataDirectory.open(settings));
+    BlockCache cache =
+        opened.add(BlockCache.of(settings.storeOptions().withMemoryBudget(memory.store())));
+    RocksMvccStore privateStore =
+        opened.add(
+            RocksMvccStore.open(
+                directory.local(),
+                settings
+                    .storeOptions()
+                    // Its direct family fsyncs always; no other writes to it.
+                    .withFsmSyncMode(SyncMode.SYNC)
+                    .withMemoryBudget(memory.local())));
+    Scheduler scheduler = opened.add(new Scheduler(id));
+    DiskReserve reserve = new DiskReserve(id, settings.diskReserveBytes(), settings.freeBytes());
+    long halfInFlight = settings.maxBytes() / 2 / BlobStore.BLOB_BYTES;
+    int atOnce = (int) Math.max(2, Math.min(halfInFlight, MOST_BLOBS));
+    NodeBlobs blobs = opened.add(NodeBlobs.open(id, directory.parts(), atOnce, reserve));
+    // What an interrupted write has left is looked for as often as such a write may stand still.
+    Duration deleteAfter = settings.uploadTimeToLive().dividedBy(LOOKS);
+    BlobRepair keeper =
+        opened.add(
+            new BlobRepair(
+                id,
+                blobs.store(),
+                blobs.readers(),
+                () -> GroupFolder.withStore(directory, settings.cluster()),
+                FETCH_EVERY,
+                deleteAfter));
+    return new Host(
+        settings,
+        memory,
+        directory,
+        cache,
+        privateStore,
+        scheduler,
+        new CallThreads(id, scheduler),
+        reserve,
+        blobs,
+        keeper,
+        Scrubber.start(scheduler, blobs));
+  }
+
+  /**
+   * What another group of the node gets: a directory and a share of the timer of its own, and
+   * everything else in common with the first group.
+   */
+  public Host forGroup(NodeSettings ofGroup, Opened opened) {
+    DataDirectory itsDirectory = opened.add(DataDirectory.open(ofGroup));
+    long store = MemoryBudget.of(ofGroup.storeOptions());
+    NodeMemory share =
+        new NodeMemory(
+            memory.inFlight(),
+            memory.logBuffer(),
+            memory.appendBuffers(),
+            memory.segmentCache(),
+            memory.local(),
+            store);
+    return new Host(
+        ofGroup,
+        share,
+        itsDirectory,
+        cache,
+        privateStore,
+        opened.add(scheduler.share()),
+        threads,
+        reserve,
+        blobs,
+        keeper,
+        scrubber);
+  }
+
+  /** The name of this replica. */
+  public String id() {
+    return settings.self().id();
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+
+/** Finds out the members of the group that a replica joins. */
+public final class Joining {
+
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long TELLING_MILLIS = 500; // a shorter try knows only that it was short
+  private static final int LONGEST_ANSWER_BYTES = 1024 * 1024;
+
+  private Joining() {}
+
+  /**
+   * The settings with all members: those that the directory holds, or those that one of the given
+   * addresses tells, with this replica.
+   *
+   * @throws UnavailableException if nobody answers within the request timeout
+   * @throws InvalidArgumentException if the group is one of another cluster
+   */
+  public static NodeSettings withMembers(NodeSettings settings) {
+    Map<String, String> found;
+    try {
+      found = StoredMembers.read(DataDirectory.log(settings.dataDir(), settings));
+    } catch (IOException e) {
+      found = Map.of(); // a damaged log is told of when it is opened
+    }
+    if (!knowsItsGroup(settings, found.keySet())) {
+      found = ask(settings);
+    }
+    Map<String, Member> members = new LinkedHashMap<>();
+    found.forEach((id, address) -> members.put(id, Member.of(id, address)));
+    members.put(settings.self().id(), settings.self());
+    return settings.withMembers(members.values());
+  }
+
+  private static boolean knowsItsGroup(NodeSettings settings, Set<String> stored) {
+    ReplicaIdentity identity = ReplicaIdentity.find(settings.dataDir()).orElse(null);
+    boolean founds =
+        identity != null && identity.isAlone() && settings.bootstrap() == Bootstrap.SEEDS;
+    if (stored.equals(Set.of(settings.self().id()))) {
+      return founds || identity == null || identity.remembers(); // else an unfinished copy
+    }
+    return stored.isEmpty() ? founds : stored.contains(settings.self().id());
+  }
+
+  private static Map<String, String> ask(NodeSettings settings) {
+    Deadline deadline = Deadline.after(settings.requestTimeout());
+    // One that does not answer leaves time to ask the others, and all of them again.
+    long longest = settings.requestTimeout().toMillis() / (2L * settings.join().size());
+    Map<String, String> silent = new TreeMap<>();
+    while (true) {
+      for (String address : settings.join()) {
+        long millis = Math.max(1, deadline.atMost(longest).remainingMillis());
+        String why;
+        try {
+          PeerAnswer answer = askMembers(settings, address, millis);
+          if (answer instanceof PeerAnswer.Members members) {
+            check(settings, address, members);
+            if (members.addresses().containsKey(members.self())) {
+              return members.addresses();
+            }
+            why = "it is no member yet"; // and may know only the members of long ago
+          } else {
+            why = answer instanceof PeerAnswer.Refused refused ? refused.why() : answer.toString();
+          }
+        } catch (CompletionException e) {
+          why = CompletionCause.reason(e);
+        }
+        if (millis >= TELLING_MILLIS || !silent.containsKey(address)) {
+          silent.put(address, why);
+        }
+      }
+      if (deadline.hasPassed()) {
+        throw new UnavailableException(
+            "no member of the group that replica "
+                + settings.self().id()
+                + " is to join has answered within "
+                + settings.requestTimeout()
+                + ": "
+                + silent
+                + (settings.bootstrap() == Bootstrap.SEEDS
+                    ? ". If the group is new, found it with kv init on one replica"
+                    : ""),
+            null);
+      }
+      Waiting.pause(PAUSE_NANOS, "while a group was joined");
+    }
+  }
+
+  /** Refuses to found a group if one of the seeds is a member of it already. */
+  static void checkNoGroup(NodeSettings settings) {
+    for (String address : settings.join()) {
+      PeerAnswer answer;
+      try {
+        answer =
+            askMembers(
+                settings, address, settings.requestTimeout().toMillis() / settings.join().size());
+      } catch (CompletionException e) {
+        continue; // the seeds of a new group do not run yet
+      }
+      if (answer instanceof PeerAnswer.Members members && members.group().equals(group(settings))) {
+        throw new InvalidArgumentException(
+            "cluster "
+                + settings.cluster()
+                + " exists already, at "
+                + address
+                + "; start this replica without init, and it joins");
+      }
+    }
+  }
+
+  private static PeerAnswer askMembers(NodeSettings settings, String address, long millis) {
+    try (PeerLinks links = link(settings, address)) {
+      return links
+          .ask(address, new PeerRequest.AskMembers())
+          .orTimeout(millis, TimeUnit.MILLISECONDS)
+          .join();
+    }
+  }
+
+  private static PeerLinks link(NodeSettings settings, String address) {
+    return PeerLinks.to(
+        address,
+        settings.isFirst() ? null : group(settings),
+        settings.transport().dialling(),
+        LONGEST_ANSWER_BYTES,
+        settings.requestTimeout());
+  }
+
+  private static UUID group(NodeSettings settings) {
+    return settings.raftGroup().getGroupId().getUuid();
+  }
+
+  private static void check(NodeSettings settings, String address, PeerAnswer.Members members) {
+    if (!members.group().equals(group(settings))) {
+      throw new InvalidArgumentException(
+          "the replica at "
+              + address
+              + " is not of cluster "
+              + settings.cluster()
+              + ": check join and cluster");
+    }
+    if (members.self().equals(settings.self().id())) {
+      throw new InvalidArgumentException(
+          "the replica at "
+              + address
+              + " is called "
+              + members.self()
+              + " too: give each replica an id of its own");
+    }
+  }
+}

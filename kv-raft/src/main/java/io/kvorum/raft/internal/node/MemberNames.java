@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks up the host names of a group when a replica starts. A name that is not known yet is no
+ * reason to refuse the start, for its machine may come later: it is told once.
+ */
+public final class MemberNames {
+
+  /** A name server that is away must not keep the replica from starting. */
+  private static final long PATIENCE_MILLIS = 2_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(MemberNames.class);
+
+  interface Names {
+    InetAddress[] lookUp(String host) throws UnknownHostException;
+  }
+
+  private MemberNames() {}
+
+  /**
+   * Refuses a group in which two members are one address by different names.
+   *
+   * @throws InvalidArgumentException naming both
+   */
+  public static void check(String self, List<Member> members) {
+    check(self, members, InetAddress::getAllByName);
+  }
+
+  static void check(String self, List<Member> members, Names names) {
+    if (members.size() == 1) {
+      return; // nobody looks for it
+    }
+    List<CompletableFuture<InetAddress[]>> found = new ArrayList<>();
+    for (Member member : members) {
+      found.add(lookUp(self, member, names));
+    }
+    long deadline = Ticker.SYSTEM.nanos() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+    Map<InetSocketAddress, Member> owners = new HashMap<>();
+    for (int i = 0; i < members.size(); i++) {
+      Member member = members.get(i);
+      for (InetAddress address : await(found.get(i), deadline)) {
+        Member owner = owners.putIfAbsent(new InetSocketAddress(address, member.port()), member);
+        if (owner != null && !owner.equals(member)) {
+          throw new InvalidArgumentException(
+              "peers "
+                  + owner.id()
+                  + " at "
+                  + owner.address()
+                  + " and "
+                  + member.id()
+                  + " at "
+                  + member.address()
+                  + " have the same address "
+                  + address.getHostAddress()
+                  + ":"
+                  + member.port()
+                  + "; give each a port or a machine of its own");
+        }
+      }
+    }
+  }
+
+  private static CompletableFuture<InetAddress[]> lookUp(String self, Member member, Names names) {
+    CompletableFuture<InetAddress[]> found = new CompletableFuture<>();
+    Threads.start(
+        "kvorum-" + self + "-names",
+        () -> {
+          try {
+            found.complete(names.lookUp(member.host()));
+          } catch (UnknownHostException e) {
+            LOG.warn(
+                "{}: the host name \"{}\" of peer {} is not known here; that replica cannot be"
+                    + " reached until it is",
+                self,
+                member.host(),
+                member.id());
+            found.complete(new InetAddress[0]);
+          }
+        });
+    return found;
+  }
+
+  /** None if they are not known in time. */
+  private static InetAddress[] await(CompletableFuture<InetAddress[]> found, long deadline) {
+    try {
+      return found.get(Math.max(0, deadline - Ticker.SYSTEM.nanos()), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the start itself sees to it
+      return new InetAddress[0];
+    } catch (ExecutionException | TimeoutException e) {
+      return new InetAddress[0];
+    }
+  }
+}

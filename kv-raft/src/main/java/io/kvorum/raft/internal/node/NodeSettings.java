@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.api.StoreOptions;
+import io.kvorum.fsm.checkpoint.CheckpointSchedule;
+import io.kvorum.fsm.checkpoint.LogTail;
+import io.kvorum.raft.internal.log.BoundedTail;
+import io.kvorum.raft.internal.submit.LeaderRoute;
+import io.kvorum.raft.internal.tls.Transport;
+import io.kvorum.raft.observe.NodeListener;
+import io.kvorum.store.MemoryBudget;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A description of a replica that has been checked.
+ *
+ * @param members every replica of the group, this one included
+ * @param checkpoints how much of the log lies between two checkpoints
+ * @param diskReserveBytes what must be left on the disk for a write to be taken
+ * @param retention how long old versions can be read, if this replica leads
+ * @param freeBytes tells what is left on the disk of the data directory
+ * @param sessionTimeToLive how long a session of the node lives without a sign of life
+ * @param uploadTimeToLive how long a value that is written in parts lives without progress
+ * @param epochMillis this host's clock
+ * @param join addresses of members of a running group that takes this replica in; empty when it is
+ *     one from the start
+ * @param listener of the user; null: none
+ * @param addresses the user's code that tells where a member is reached, by name; null when the
+ *     names in the settings are enough
+ * @param isFirst whether it is of the first group of its node; another one has a lower limit for
+ *     values, so that it costs little memory
+ * @param route stands around the node's ways into the log, to put faults into it
+ */
+public record NodeSettings(
+    Path dataDir,
+    Member self,
+    List<Member> members,
+    String cluster,
+    StoreOptions storeOptions,
+    Duration requestTimeout,
+    Duration electionMin,
+    Duration electionMax,
+    CheckpointSchedule checkpoints,
+    int maxRequests,
+    long maxBytes,
+    long diskReserveBytes,
+    Duration retention,
+    LongSupplier freeBytes,
+    Duration sessionTimeToLive,
+    Duration uploadTimeToLive,
+    LongSupplier epochMillis,
+    UnaryOperator<LeaderRoute> route,
+    List<String> join,
+    Bootstrap bootstrap,
+    @Nullable NodeListener listener,
+    Transport transport,
+    @Nullable Function<String, Optional<String>> addresses,
+    boolean isFirst) {
+
+  /** The longest value that fits into a log entry, whatever the store allows. */
+  public static final int MAX_VALUE_BYTES = 256 * 1024 * 1024;
+
+  /** No settings allow a longer log entry. */
+  public static final int LONGEST_ENTRY_BYTES = MAX_VALUE_BYTES + 2 * 1024 * 1024;
+
+  private static final int GROUP_VALUE_BYTES = 1024 * 1024;
+  private static final long LONGEST_TAIL_ENTRIES = 10_000;
+  private static final long TAIL_ROOM_BYTES = 256L * 1024 * 1024;
+  private static final int COMMAND_SLACK_BYTES = 1024 * 1024;
+  private static final int ENTRY_SLACK_BYTES = 64 * 1024;
+
+  /** The longest command: any one value with its key fits, many together may not. */
+  public int maxCommandBytes() {
+    int longest = storeOptions.maxValueBytes();
+    return (isFirst ? Math.max(longest, StoreOptions.DEFAULT_MAX_VALUE_BYTES) : GROUP_VALUE_BYTES)
+        + COMMAND_SLACK_BYTES;
+  }
+
+  /** The longest log entry: a command and what Raft writes around it. */
+  public int maxEntryBytes() {
+    return maxCommandBytes() + ENTRY_SLACK_BYTES;
+  }
+
+  /**
+   * What of the log stays below a checkpoint: half of what may lie between two of them, and at most
+   * 10,000 entries. It spares a replica that was away only briefly the whole copy. More may stay
+   * for a replica that is sent a copy, as long as more is left on the disk than the reserve, by
+   * what may be written before the next look.
+   *
+   * @param directory of the log
+   */
+  public LogTail tail(Path directory) {
+    return new BoundedTail(
+        directory,
+        Math.min(checkpoints.entries() / 2, LONGEST_TAIL_ENTRIES),
+        checkpoints.bytes() / 2,
+        () -> freeBytes.getAsLong() - TAIL_ROOM_BYTES >= diskReserveBytes);
+  }
+
+  /** The id of the Raft group of a cluster. */
+  static UUID idOf(String cluster) {
+    return UUID.nameUUIDFromBytes(cluster.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** The id of the Raft group that the node hosts under a name, beside its first one. */
+  public UUID groupId(String name) {
+    return groupId(cluster, name);
+  }
+
+  /** The id of the Raft group that the nodes of a cluster host under a name. */
+  public static UUID groupId(String cluster, String name) {
+    return idOf(clusterOf(cluster, name));
+  }
+
+  private String clusterOf(String group) {
+    return clusterOf(cluster, group);
+  }
+
+  /** The name of the cluster as which a further group of a node appears. */
+  static String clusterOf(String node, String group) {
+    return node + "/" + group;
+  }
+
+  /** The Raft group: its id follows from the name of the cluster. */
+  public RaftGroup raftGroup() {
+    return RaftGroup.valueOf(
+        RaftGroupId.valueOf(idOf(cluster)),
+        members.stream()
+            .map(m -> RaftPeer.newBuilder().setId(m.id()).setAddress(m.address()).build())
+            .toList());
+  }
+
+  /** The same with all members of the group that is joined. */
+  NodeSettings withMembers(Collection<Member> all) {
+    return with(self, List.copyOf(all), join, bootstrap);
+  }
+
+  /** The same for a lone replica that joins the group at these addresses. */
+  NodeSettings calledBy(List<String> group) {
+    return with(self, members, group, Bootstrap.CALLED);
+  }
+
+  /** Whether these settings fit the first replica of a new or restored group. */
+  boolean mayFound() {
+    return members.size() == 1 && (join.isEmpty() || bootstrap == Bootstrap.SEEDS);
+  }
+
+  /**
+   * The settings of another group that this node hosts. In its directory it looks as if it was the
+   * only group of a cluster with a name of its own.
+   *
+   * @param itsMembers may be empty if the node joins it
+   * @param toJoin addresses of nodes of which some have the group; empty: it is a member already
+   */
+  public NodeSettings ofGroup(
+      String name, Path directory, Collection<Member> itsMembers, List<String> toJoin) {
+    return new NodeSettings(
+        directory,
+        self,
+        List.copyOf(itsMembers),
+        clusterOf(name),
+        storeOptions
+            .withMaxValueBytes(Math.min(storeOptions.maxValueBytes(), GROUP_VALUE_BYTES))
+            .withMemoryBudget(MemoryBudget.lowestForStore(GROUP_VALUE_BYTES)),
+        requestTimeout,
+        electionMin,
+        electionMax,
+        checkpoints,
+        maxRequests,
+        maxBytes,
+        diskReserveBytes,
+        retention,
+        freeBytes,
+        sessionTimeToLive,
+        uploadTimeToLive,
+        epochMillis,
+        route,
+        toJoin,
+        Bootstrap.NAMED,
+        null,
+        transport,
+        addresses,
+        false);
+  }
+
+  /** The same with another port for the only member. */
+  public NodeSettings withPort(int port) {
+    Member member = self.withPort(port);
+    return with(member, List.of(member), join, bootstrap);
+  }
+
+  private NodeSettings with(Member replica, List<Member> all, List<String> toJoin, Bootstrap how) {
+    return new NodeSettings(
+        dataDir,
+        replica,
+        all,
+        cluster,
+        storeOptions,
+        requestTimeout,
+        electionMin,
+        electionMax,
+        checkpoints,
+        maxRequests,
+        maxBytes,
+        diskReserveBytes,
+        retention,
+        freeBytes,
+        sessionTimeToLive,
+        uploadTimeToLive,
+        epochMillis,
+        route,
+        toJoin,
+        how,
+        listener,
+        transport,
+        addresses,
+        isFirst);
+  }
+}

@@ -1,0 +1,469 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.raft.internal.member.Incarnation;
+import io.kvorum.raft.internal.member.Memory;
+import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.store.DirectoryLock;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.io.Reader;
+import java.io.StringWriter;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whose data a directory holds, in the file {@code IDENTITY}. A replica that starts on another
+ * one's votes and log, or on those of another group, breaks what its group relies on, so the
+ * directory says it, from before the first vote on:
+ *
+ * <pre>
+ * cluster     name of the cluster
+ * replica     name of the replica
+ * members     names of all members, as the last start named them, with spaces between them
+ * start       the newest start, see {@link Incarnation}
+ * remembers   whether the directory holds all that the replica has promised
+ * votesAbove  a term up to which it may have promised something that the directory does not hold
+ * beganWith   the starts of the others with which the group began, with spaces between them
+ * recovers    the cluster's name before a {@link io.kvorum.raft.Recovery} that has not ended yet
+ * history     the id of the history that the log and the store belong to, once it was applied
+ * calledBy    addresses of the group that a lone start has joined, with spaces between them
+ * fencedBy    the member of another group that has called this lone founder; it starts no more
+ * </pre>
+ *
+ * <p>The released version 0.1 knows the first two alone. A directory of that version has been there
+ * from the first promise on, so it remembers. Only the owner of the directory's lock uses this.
+ * Thread-safe.
+ */
+public final class ReplicaIdentity implements Memory {
+
+  public static final String FILE = "IDENTITY";
+
+  private static final String CLUSTER = "cluster";
+  private static final String REPLICA = "replica";
+  private static final String MEMBERS = "members";
+  private static final String START = "start";
+  private static final String REMEMBERS = "remembers";
+  private static final String VOTES_ABOVE = "votesAbove";
+  private static final String BEGAN_WITH = "beganWith";
+  private static final String RECOVERS = "recovers";
+  private static final String HISTORY = "history";
+  private static final String CALLED_BY = "calledBy";
+  private static final String FENCED_BY = "fencedBy";
+
+  private final Path file;
+  private final Properties properties;
+  private final Set<String> members;
+  private volatile @Nullable UUID history;
+
+  private ReplicaIdentity(Path file, Properties properties, Set<String> members) {
+    this.members = members;
+    this.file = file;
+    this.properties = properties;
+    String id = properties.getProperty(HISTORY);
+    this.history = id == null ? null : UUID.fromString(id);
+  }
+
+  /**
+   * Writes whose data it is into a directory that holds nobody's yet, or compares it, and counts
+   * this start.
+   *
+   * @throws InvalidArgumentException if the directory is another one's; nothing was changed
+   * @throws StoreCorruptException if the directory has been in use and does not say whose it is, or
+   *     lacks a part
+   */
+  static ReplicaIdentity claim(Path directory, DirectoryLock lock, NodeSettings settings)
+      throws IOException {
+    Path file = directory.resolve(FILE);
+    String replica = settings.self().id();
+    Set<String> members =
+        settings.members().stream().map(Member::id).collect(Collectors.toUnmodifiableSet());
+    Path log = DataDirectory.log(directory, settings);
+    Set<String> stored = StoredMembers.read(log).keySet();
+    Properties properties = new Properties();
+    if (Files.exists(file)) {
+      read(file, properties);
+      if (properties.containsKey(RECOVERS)) {
+        throw new InvalidArgumentException(
+            "the recovery of the replica in "
+                + directory
+                + " was interrupted; do it again before the replica starts");
+      }
+      compare(directory, properties, settings.cluster(), replica);
+      if (properties.containsKey(FENCED_BY)) {
+        throw new ReplicaIdentity(file, properties, members)
+            .fenced(properties.getProperty(FENCED_BY));
+      }
+      if (settings.join().isEmpty()) {
+        compareMembers(directory, properties, replica, members, stored);
+      } else if (settings.bootstrap() == Bootstrap.NAMED
+          && replica.equals(properties.getProperty(MEMBERS))) {
+        throw new InvalidArgumentException(
+            directory
+                + " holds the data of a group of one, which does not join another group; leave join"
+                + " out, or move the directory away");
+      }
+      checkParts(directory, log, properties, settings.isFirst());
+    } else if (lock.isMarked()) {
+      throw new StoreCorruptException(
+          file
+              + " is missing, and the directory has been in use; move the directory away and start"
+              + " the replica again: it gets a copy from the other replicas",
+          null);
+    } else {
+      properties.setProperty(CLUSTER, settings.cluster());
+      properties.setProperty(REPLICA, replica);
+      properties.setProperty(REMEMBERS, "false"); // there is nothing yet
+      if (settings.bootstrap() == Bootstrap.CALLED) {
+        properties.setProperty(CALLED_BY, String.join(" ", settings.join()));
+      }
+    }
+    // A replica that has joined and is left alone has not become a founder.
+    if (settings.join().isEmpty() || members.size() > 1 || !properties.containsKey(MEMBERS)) {
+      properties.setProperty(MEMBERS, text(members));
+    }
+    // An unfinished copy may name the founder alone, as the group once was.
+    boolean isOutdated = !remembers(properties) && stored.equals(Set.of(replica));
+    ReplicaIdentity identity =
+        new ReplicaIdentity(
+            file, properties, Set.copyOf(stored.isEmpty() || isOutdated ? members : stored));
+    identity.countStart();
+    identity.write();
+    lock.mark(); // from now on a missing file is damage, not a start that a crash cut short
+    return identity;
+  }
+
+  /**
+   * What the directory of a replica that does not run says of itself.
+   *
+   * @param members names of all members of its group, as its last start named them
+   */
+  public record Owner(String cluster, String replica, Set<String> members) {}
+
+  /** Reads whose data a directory holds. */
+  public static Owner ownerOf(Path directory) throws IOException {
+    Properties properties = new Properties();
+    read(directory.resolve(FILE), properties);
+    return new Owner(
+        properties.getProperty(CLUSTER),
+        properties.getProperty(REPLICA),
+        Set.of(properties.getProperty(MEMBERS, "").split(" ", -1)));
+  }
+
+  /** Says in a directory that was filled without a replica whose data it is, durably on return. */
+  static void write(Path directory, NodeSettings settings) throws IOException {
+    Properties properties = new Properties();
+    properties.setProperty(CLUSTER, settings.cluster());
+    properties.setProperty(REPLICA, settings.self().id());
+    properties.setProperty(MEMBERS, settings.self().id());
+    new ReplicaIdentity(directory.resolve(FILE), properties, Set.of()).write();
+  }
+
+  /*
+   * All parts are made before the replica first takes part, so one that is missing was lost. The
+   * replicated store is not asked for: the log and its checkpoints bring it back, or say what lacks.
+   */
+  private static void checkParts(Path directory, Path log, Properties found, boolean isFirst) {
+    boolean tookPart =
+        found.containsKey(START) && Boolean.parseBoolean(found.getProperty(REMEMBERS));
+    if (!tookPart && !Files.exists(log)) {
+      return;
+    }
+    // Only the first group of a node has one. A command may start another as if it was that.
+    Path local = directory.resolve("local");
+    boolean hasLocal = isFirst && !Files.exists(directory.resolve(GroupFolder.FILE));
+    for (Path part : hasLocal ? List.of(log, local) : List.of(log)) {
+      if (!Files.exists(part)) {
+        throw new StoreCorruptException(
+            part
+                + " is missing, and the directory has been in use; put it back, or move the whole"
+                + " data directory away and start the replica again: it gets a copy from the other"
+                + " replicas, without what the node-local store held",
+            null);
+      }
+    }
+  }
+
+  /**
+   * Reads whose data a directory holds that is not started.
+   *
+   * @throws StoreCorruptException if it does not say so
+   */
+  public static ReplicaIdentity read(Path directory) throws IOException {
+    Path file = directory.resolve(FILE);
+    if (!Files.exists(file)) {
+      throw unreadable(file, null);
+    }
+    Properties properties = new Properties();
+    read(file, properties);
+    return new ReplicaIdentity(file, properties, Set.of());
+  }
+
+  /** The same before a start; empty if the directory holds no replica's data yet. */
+  static Optional<ReplicaIdentity> find(Path directory) {
+    try {
+      return Files.exists(directory.resolve(FILE))
+          ? Optional.of(read(directory))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw DataDirectory.unusable(directory, e);
+    }
+  }
+
+  /** Whether the directory was made or last started as that of a group of one. */
+  boolean isAlone() {
+    return replica().equals(properties.getProperty(MEMBERS));
+  }
+
+  /** Addresses of the group that has called this replica at its first start; mostly none. */
+  List<String> calledBy() {
+    String addresses = properties.getProperty(CALLED_BY);
+    return addresses == null ? List.of() : List.of(addresses.split(" ", -1));
+  }
+
+  /** The id of the history in this directory; null until the replica has applied it. */
+  public @Nullable UUID history() {
+    return history;
+  }
+
+  /**
+   * Notes the history of the store, durably: a store that does not fsync may forget it in a crash,
+   * while the log stays.
+   *
+   * @throws StoreCorruptException if the directory has another one
+   */
+  public void noteHistory(CheckpointableStore store) {
+    UUID id = Lineage.of(store).current().map(Lineage.History::id).orElse(null);
+    if (id == null || id.equals(history)) {
+      return;
+    }
+    if (history != null) {
+      throw new StoreCorruptException(
+          file
+              + " is of history "
+              + history
+              + ", and the store beside it of history "
+              + id
+              + ": the directory holds files of two groups. Move it away and start the replica again: it gets a copy from the other replicas",
+          null);
+    }
+    properties.setProperty(HISTORY, id.toString());
+    store();
+    history = id;
+  }
+
+  /** Refuses all later starts, until a recovery. */
+  public void fence(String caller) {
+    properties.setProperty(FENCED_BY, caller);
+    store();
+  }
+
+  /** Tells the owner why this replica does not run. */
+  public StoreFailedException fenced(String caller) {
+    return new StoreFailedException(
+        "replica "
+            + replica()
+            + " has served as a group of one, and replica "
+            + caller
+            + " counts it as a member of another group. The writes that it has acknowledged alone are kept in "
+            + file.getParent()
+            + ", and kv export --dir reads them. To join the other group, move the directory away and start the replica again. To keep it as a group of its own, run kv recover",
+        null);
+  }
+
+  /** The name of the replica. */
+  public String replica() {
+    return properties.getProperty(REPLICA);
+  }
+
+  /** The name of its cluster. */
+  public String cluster() {
+    return properties.getProperty(CLUSTER);
+  }
+
+  /** The name of the cluster before the recovery that is under way; the present one if none is. */
+  public String recovers() {
+    return properties.getProperty(RECOVERS, cluster());
+  }
+
+  /** From now on it is the only member of this cluster, and does not start until the end. */
+  public void beginRecovery(String cluster) {
+    properties.setProperty(RECOVERS, recovers());
+    properties.setProperty(CLUSTER, cluster);
+    properties.setProperty(MEMBERS, replica());
+    List.of(BEGAN_WITH, HISTORY, CALLED_BY, FENCED_BY).forEach(properties::remove);
+    store();
+  }
+
+  /** From now on it may start. */
+  public void endRecovery() {
+    properties.remove(RECOVERS);
+    store();
+  }
+
+  /** The names of all members of the group, this replica included. */
+  public Set<String> members() {
+    return members;
+  }
+
+  @Override
+  public Incarnation start() {
+    return Incarnation.parse(properties.getProperty(START));
+  }
+
+  @Override
+  public boolean remembers() {
+    return remembers(properties);
+  }
+
+  private static boolean remembers(Properties properties) {
+    return Boolean.parseBoolean(properties.getProperty(REMEMBERS, "true"));
+  }
+
+  @Override
+  public boolean isAfterRemoval() {
+    return Files.exists(file.resolveSibling(GroupFolder.REMOVED));
+  }
+
+  @Override
+  public long votesAbove() {
+    return Long.parseLong(properties.getProperty(VOTES_ABOVE, "0"));
+  }
+
+  @Override
+  public Set<Incarnation> beganWith() {
+    String text = properties.getProperty(BEGAN_WITH, "");
+    return text.isEmpty()
+        ? Set.of()
+        : Stream.of(text.split(" ", -1)).map(Incarnation::parse).collect(Collectors.toSet());
+  }
+
+  @Override
+  public synchronized void begin(Set<Incarnation> others) {
+    properties.setProperty(
+        BEGAN_WITH, others.stream().map(Incarnation::toString).collect(Collectors.joining(" ")));
+    remember(0);
+  }
+
+  @Override
+  public synchronized void forget() {
+    properties.setProperty(REMEMBERS, "false");
+    properties.remove(START);
+    countStart();
+    store();
+  }
+
+  @Override
+  public synchronized void remember(long votesAbove) {
+    properties.setProperty(REMEMBERS, "true");
+    properties.setProperty(VOTES_ABOVE, String.valueOf(votesAbove));
+    store();
+  }
+
+  private void countStart() {
+    String last = properties.getProperty(START);
+    long made = last == null ? Ticker.SYSTEM.epochMillis() : Incarnation.parse(last).made();
+    long number = last == null ? 1 : Incarnation.parse(last).number() + 1;
+    Incarnation now = new Incarnation(made, number, new SecureRandom().nextLong());
+    properties.setProperty(START, now.toString());
+  }
+
+  private void store() {
+    try {
+      write();
+    } catch (IOException e) {
+      throw new StoreFailedException(file + " cannot be written: " + e.getMessage(), e);
+    }
+  }
+
+  private synchronized void write() throws IOException {
+    StringWriter text = new StringWriter();
+    properties.store(text, null);
+    DurableFiles.replace(file, text.toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static void compare(Path directory, Properties found, String cluster, String replica) {
+    if (!found.getProperty(CLUSTER).equals(cluster)
+        || !found.getProperty(REPLICA).equals(replica)) {
+      throw new InvalidArgumentException(
+          directory
+              + " holds the data of "
+              + words(found.getProperty(CLUSTER), found.getProperty(REPLICA))
+              + "; this is "
+              + words(cluster, replica)
+              + ": check dataDir, peer and cluster");
+    }
+  }
+
+  private static void compareMembers(
+      Path directory, Properties found, String replica, Set<String> members, Set<String> stored) {
+    // The members may have changed since, by the log; a start may name either.
+    String known = found.getProperty(MEMBERS, text(stored));
+    if (!known.isEmpty()
+        && !known.equals(text(members))
+        && !(stored.equals(members) && (members.size() > 1 || remembers(found)))) {
+      throw new InvalidArgumentException(
+          "replica "
+              + replica
+              + " in "
+              + directory
+              + " belongs to the group of "
+              + known.replace(" ", ", ")
+              + ", and this start names "
+              + text(members).replace(" ", ", ")
+              + ". A start does not change the members of a group: start this replica as before,"
+              + " and each new one with join(\"host:port\"), the address of a member");
+    }
+  }
+
+  private static String words(String cluster, String replica) {
+    return "replica " + replica + " of cluster " + cluster;
+  }
+
+  private static String text(Set<String> members) {
+    return String.join(" ", new TreeSet<>(members));
+  }
+
+  private static void read(Path file, Properties properties) throws IOException {
+    try (Reader reader = Files.newBufferedReader(file)) {
+      properties.load(reader);
+      if (properties.containsKey(START)) {
+        Incarnation.parse(properties.getProperty(START));
+      }
+      ReplicaIdentity read = new ReplicaIdentity(file, properties, Set.of());
+      long unused = read.votesAbove();
+      Set<Incarnation> unusedToo = read.beganWith();
+    } catch (IllegalArgumentException | CharacterCodingException e) {
+      throw unreadable(file, e);
+    }
+    if (!properties.containsKey(CLUSTER) || !properties.containsKey(REPLICA)) {
+      throw unreadable(file, null);
+    }
+  }
+
+  private static StoreCorruptException unreadable(Path file, @Nullable Throwable cause) {
+    return new StoreCorruptException(
+        file
+            + " does not say whose data this is; move the directory away and start the replica"
+            + " again: it gets a copy from the other replicas",
+        cause);
+  }
+}

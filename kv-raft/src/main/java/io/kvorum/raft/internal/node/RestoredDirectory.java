@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Commit;
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.SyncMode;
+import io.kvorum.raft.internal.backup.Moment;
+import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.store.DirectoryLock;
+import io.kvorum.store.DurableFiles;
+import io.kvorum.store.rocks.RocksMvccStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Makes the data directory of a replica from a backup, before its first start. It is that of a
+ * group of one: empty replicas beside it could elect each other, and the backup would be lost.
+ */
+public final class RestoredDirectory {
+
+  /* A directory says first that it is in use, and last whose it is: a start refuses one in between. */
+
+  private static final String LOST_AND_FOUND = "lost+found"; // of a disk that is mounted here
+
+  private final NodeSettings settings;
+  private final Path root;
+
+  private RestoredDirectory(NodeSettings settings, Path root) {
+    this.settings = settings;
+    this.root = root;
+  }
+
+  /**
+   * Fills the directory.
+   *
+   * @param upTo as in {@link Restore#fill}, which tells the rest as well
+   * @return the last commit that was restored
+   * @throws InvalidArgumentException if the directory holds something, or the group is not of one;
+   *     nothing was changed
+   */
+  public static Commit fill(NodeSettings settings, Path source, long upTo) {
+    if (!settings.mayFound()) {
+      throw new InvalidArgumentException(
+          "a backup is restored into a group of one: name this replica alone, start it, and let the"
+              + " others join it");
+    }
+    Path root = settings.dataDir().toAbsolutePath().normalize();
+    return new RestoredDirectory(settings, root).fill(source, upTo);
+  }
+
+  private Commit fill(Path source, long upTo) {
+    try {
+      DurableFiles.create(root);
+      if (!content().isEmpty()) {
+        throw new InvalidArgumentException(
+            root
+                + " is not empty; a backup is restored only into an empty directory, or a new one");
+      }
+      try (DirectoryLock lock = DirectoryLock.take(root)) {
+        lock.mark();
+        try {
+          return write(source, upTo);
+        } catch (IOException | RuntimeException | Error e) {
+          clear(e);
+          throw e;
+        }
+      }
+    } catch (IOException e) {
+      throw new KvException(
+          "the backup was not restored into " + root + ": " + DiskError.reason(e), e);
+    }
+  }
+
+  private Commit write(Path source, long upTo) throws IOException {
+    Moment moment = Moment.areIn(source) ? Moment.newest(source, upTo) : null;
+    StoreOptions options = settings.storeOptions().withFsmSyncMode(SyncMode.SYNC);
+    try (MvccStore local = RocksMvccStore.open(root.resolve("local"), options)) {
+      long unused = local.lastCommitTs(); // it is there now, and empty
+    }
+    BlobStore parts = BlobStore.open(root.resolve("parts"));
+    Commit last;
+    if (moment == null) {
+      last = writeGroup(parts, source, upTo, false);
+    } else {
+      for (String name : moment.groups()) {
+        writeFurther(name, parts, Moment.of(source, name), moment.ts());
+      }
+      Commit first = writeGroup(parts, Moment.ofFirst(source), moment.firstTs(), true);
+      last = new Commit(moment.ts(), first.position());
+    }
+    ReplicaIdentity.write(root, settings);
+    return last;
+  }
+
+  /* As a group that this node hosts alone, and starts with itself. */
+  private void writeFurther(String name, BlobStore parts, Path source, long upTo)
+      throws IOException {
+    GroupFolder folder = GroupFolder.of(root, name);
+    NodeSettings ofGroup =
+        settings.ofGroup(name, folder.path(), List.of(settings.self()), List.of());
+    DurableFiles.create(folder.path());
+    try (DirectoryLock lock = DirectoryLock.take(folder.path())) {
+      lock.mark();
+      Commit unused =
+          new RestoredDirectory(ofGroup, folder.path()).writeGroup(parts, source, upTo, true);
+    }
+    ReplicaIdentity.write(folder.path(), ofGroup);
+    Member self = settings.self(); // the start puts in where it listens then
+    folder.begin(self.id() + "=" + self.withPort(Math.max(1, self.port())).address());
+  }
+
+  private Commit writeGroup(BlobStore parts, Path source, long upTo, boolean isOfMany)
+      throws IOException {
+    StoreOptions options = settings.storeOptions().withFsmSyncMode(SyncMode.SYNC);
+    try (CheckpointableStore store = RocksMvccStore.open(root.resolve("store"), options)) {
+      Commit last =
+          isOfMany
+              ? Restore.fillOneOfAll(store, parts, source, upTo)
+              : Restore.fill(store, parts, source, upTo);
+      HistoryFork.begin(store, root, settings.cluster(), isOfMany ? upTo : last.timestamp());
+      return last;
+    }
+  }
+
+  /* The lock's file last: without it, a start would take the rest for whole. */
+  private List<Path> content() throws IOException {
+    try (Stream<Path> files = Files.list(root)) {
+      return files
+          .filter(file -> !file.endsWith(LOST_AND_FOUND))
+          .sorted(Comparator.comparing(file -> file.endsWith("LOCK")))
+          .toList();
+    }
+  }
+
+  /* What was written goes, so that the call can be repeated. */
+  private void clear(Throwable failure) {
+    try {
+      for (Path part : content()) {
+        try (Stream<Path> files = Files.walk(part)) {
+          for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+            Files.delete(file);
+          }
+        }
+      }
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+  }
+}

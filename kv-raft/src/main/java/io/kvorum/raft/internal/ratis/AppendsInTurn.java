@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hands a follower what its leader sends one after the other. What comes by one stream comes that
+ * way by itself; but a leader whose stream broke opens another and sends again what was not
+ * answered, while the follower may still work on what came by the first. Of that Ratis 3.3.0 makes
+ * three faults, two of them unless it composes appends, which costs each a change of threads:
+ *
+ * <ul>
+ *   <li>Two appends at once: the second fails, and the follower goes on believing that it is being
+ *       appended to, so it never stands for election again.
+ *   <li>An entry that is in the log already counts as appended, though its fsync may be under way.
+ *       The leader takes the answer for an fsynced copy, and may commit on it what a power loss
+ *       then takes back.
+ *   <li>A checkpoint that is installed drops the appends that are under way, which never end then,
+ *       with the same effect as the first.
+ * </ul>
+ *
+ * <p>So an append that repeats entries, and a part of a checkpoint, wait until nothing is under way
+ * and what is repeated is fsynced. Heartbeats pass.
+ *
+ * <p>A fourth fault comes with a checkpoint of what the log holds already, and more behind it, as
+ * when a member comes back that had left the group. Ratis would install it, set the log's writer
+ * back to its end, and go on holding what is behind that: what the leader then sends of it is never
+ * written, and never counts as fsynced. But a checkpoint is of committed entries, and a log that
+ * holds its last one holds all of them; so they are committed here, and Ratis answers that the
+ * checkpoint is installed.
+ *
+ * <p>Each group has a turn of its own, so that one whose disk is slow holds up no other. What is
+ * for a group that is not here goes to Ratis, which refuses it.
+ *
+ * <p>Thread-safe.
+ */
+public final class AppendsInTurn implements GrpcServices.Customizer, ServerInterceptor {
+
+  /** What there is to know of the log that is appended to. */
+  public interface Log {
+
+    /** Index of the last entry it holds, fsynced or not. */
+    long lastIndex();
+
+    /** Index of the last entry that was fsynced, of those before the last cut or of those after. */
+    long fsyncedIndex();
+
+    /** Whether it holds this entry. */
+    boolean holds(TermIndex entry);
+
+    /** Takes the entries up to one that it holds, fsynced, for committed. */
+    void commit(long index);
+
+    /** How many appends have been begun for a leader and have not ended, a cut included. */
+    int appendsUnderWay();
+
+    /** Whether its server still runs, and is not about to close. */
+    default boolean isAlive() {
+      return true;
+    }
+  }
+
+  /** Hears of the parts of a checkpoint that come. */
+  public interface Parts {
+
+    /**
+     * One is handed over next. What this throws ends the stream.
+     *
+     * @param copy the id of the leader's attempt to send the checkpoint
+     * @param last whether the checkpoint is installed with it
+     */
+    void beforePart(String copy, long bytes, boolean last);
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(AppendsInTurn.class);
+  private static final long POLL_MILLIS = 1;
+
+  private final long maxWaitMillis;
+  private final Map<ByteString, Turn> turns = new ConcurrentHashMap<>();
+
+  /**
+   * @param maxWaitMillis how long a request waits; then its stream ends, and the leader opens the
+   *     next
+   */
+  public AppendsInTurn(long maxWaitMillis) {
+    this.maxWaitMillis = maxWaitMillis;
+  }
+
+  /** Takes a group in; what comes for it waits until its log is connected. */
+  public void add(RaftGroupId group, Parts parts) {
+    turns.put(group.toByteString(), new Turn(parts));
+  }
+
+  /** To be called once the group has a log. */
+  public void connect(RaftGroupId group, Log log) {
+    Objects.requireNonNull(turns.get(group.toByteString())).log = log;
+  }
+
+  /** Forgets a group. */
+  public void remove(RaftGroupId group) {
+    turns.remove(group.toByteString());
+  }
+
+  /* What is appended to one group. */
+  private static final class Turn {
+
+    final ReentrantLock lock = new ReentrantLock(true);
+    final Parts parts;
+    volatile @Nullable Log log;
+
+    Turn(Parts parts) {
+      this.parts = parts;
+    }
+
+    boolean isAlive() {
+      Log current = log;
+      return current == null || current.isAlive();
+    }
+  }
+
+  @Override
+  public NettyServerBuilder customize(
+      NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
+    return builder.intercept(this);
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+      @Override
+      public void onCancel() {
+        // A server that closes breaks off the streams to it. Ratis would warn of each.
+        if (turns.values().stream().anyMatch(Turn::isAlive)) {
+          super.onCancel();
+        }
+      }
+
+      @Override
+      public void onMessage(Q message) {
+        Turn turn = turnOf(message);
+        if (turn == null || !changesTheLog(message)) {
+          super.onMessage(message);
+          return;
+        }
+        turn.lock.lock();
+        try {
+          // One that is dropped is the last of its stream: the next is asked for behind this call.
+          if (mayGoOn(message, call, turn)) {
+            if (message instanceof InstallSnapshotRequestProto part) {
+              commitWhatIsHeld(part, turn.log);
+              SnapshotChunkProto chunk = part.getSnapshotChunk();
+              turn.parts.beforePart(
+                  chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
+            }
+            super.onMessage(message);
+          }
+        } finally {
+          turn.lock.unlock();
+        }
+      }
+    };
+  }
+
+  private @Nullable Turn turnOf(Object message) {
+    RaftRpcRequestProto request =
+        message instanceof AppendEntriesRequestProto append
+            ? append.getServerRequest()
+            : message instanceof InstallSnapshotRequestProto part ? part.getServerRequest() : null;
+    return request == null ? null : turns.get(request.getRaftGroupId().getId());
+  }
+
+  private static boolean changesTheLog(Object message) {
+    return message instanceof InstallSnapshotRequestProto
+        || (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0);
+  }
+
+  private static void commitWhatIsHeld(InstallSnapshotRequestProto part, @Nullable Log current) {
+    if (current != null && holdsItsLast(part, current)) {
+      current.commit(part.getSnapshotChunk().getTermIndex().getIndex());
+    }
+  }
+
+  private static boolean holdsItsLast(InstallSnapshotRequestProto part, Log log) {
+    return part.hasSnapshotChunk()
+        && log.holds(TermIndex.valueOf(part.getSnapshotChunk().getTermIndex()));
+  }
+
+  /** Waits as long as the request has to. False when it has lost its stream, or loses it here. */
+  private boolean mayGoOn(Object message, ServerCall<?, ?> call, Turn turn) {
+    long begin = Ticker.SYSTEM.nanos();
+    while (!call.isCancelled()) {
+      try {
+        if (!hasToWait(message, turn.log)) {
+          return true;
+        }
+      } catch (IllegalStateException e) { // the log is closed, and the server closes
+        call.close(Status.OK, new Metadata());
+        return false;
+      }
+      if (TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin) >= maxWaitMillis) {
+        LOG.warn(
+            "appends under way have not ended in {} ms; the leader is to try again", maxWaitMillis);
+        // Of an error the leader would not learn which request it was, and go on behind it.
+        call.close(Status.OK, new Metadata());
+        return false;
+      }
+      try {
+        Threads.sleep(POLL_MILLIS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt(); // the server closes
+        call.close(Status.OK, new Metadata());
+        return false;
+      }
+    }
+    return false;
+  }
+
+  private static boolean hasToWait(Object message, @Nullable Log current) {
+    if (current == null) {
+      return true; // the replica is starting
+    }
+    if (message instanceof AppendEntriesRequestProto append) {
+      return append.getEntries(0).getIndex() <= current.lastIndex()
+          && isUnderWay(lastRepeated(append, current), current);
+    }
+    InstallSnapshotRequestProto part = (InstallSnapshotRequestProto) message;
+    long last = part.getSnapshotChunk().getTermIndex().getIndex();
+    return isUnderWay(holdsItsLast(part, current) ? last : -1, current);
+  }
+
+  /*
+   * Whether anything is, or the fsync of an entry that it holds. Neither alone is enough: Ratis
+   * counts no appends of a member that does not know yet that it is one.
+   */
+  private static boolean isUnderWay(long held, Log log) {
+    return log.appendsUnderWay() > 0 || log.fsyncedIndex() < held;
+  }
+
+  /** The last entry of the append that the log holds; -1 when it holds none. */
+  private static long lastRepeated(AppendEntriesRequestProto append, Log log) {
+    long last = -1;
+    for (LogEntryProto entry : append.getEntriesList()) {
+      if (!log.holds(TermIndex.valueOf(entry))) {
+        break; // from here on the log is cut
+      }
+      last = entry.getIndex();
+    }
+    return last;
+  }
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.fsm.KvStateMachine;
+import io.kvorum.fsm.checkpoint.HeldCheckpoint;
+import io.kvorum.raft.internal.member.GuardedServices;
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.server.RaftServerRpc;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How one follower comes back that the leader's log does not reach any more: it is sent the newest
+ * checkpoint, and then the log behind it. Both stay until it keeps up.
+ *
+ * <p>Of one thread, the appender's; any may ask for the trouble and the checkpoint.
+ */
+final class CatchUp implements AutoCloseable {
+
+  /*
+   * Implementation notes. The log is held in rounds. A round lasts until the follower has what the
+   * log held at its beginning. What is written meanwhile is the next one's; so when a round was
+   * short, the follower is only that far behind, and the log's usual tail is enough for it.
+   *
+   * Ratis makes a newcomer a voter when it is less than 1,000 entries behind and was offered a
+   * checkpoint. That is told when the first round is over: the others may need its vote from then
+   * on, and it gives none before it has what was committed when it asked to be taken in.
+   */
+
+  private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
+
+  /** A part without an answer for so long, from a follower that answers heartbeats, is lost. */
+  private static final long LOST_MILLIS = 60_000;
+
+  /** A follower that has not answered anything for so long is away. */
+  private static final long AWAY_MILLIS = 120_000;
+
+  private static final int LONGEST_ANSWER_BYTES = 1 << 20;
+  private static final long PAUSE_MILLIS = 1_000; // after a copy that has failed
+  private static final long SHORT_ROUND_MILLIS = 1_000;
+
+  private final LogAppender appender;
+  private final FollowerInfo follower;
+  private final KvStateMachine machine;
+
+  private volatile @Nullable HeldCheckpoint held;
+  private @Nullable CheckpointCopy copy;
+  private long failedNanos;
+  private boolean failed;
+  private volatile @Nullable String trouble;
+  private long roundNanos;
+  private long roundEnd;
+
+  CatchUp(LogAppender appender, KvStateMachine machine) {
+    this.appender = appender;
+    this.follower = appender.getFollower();
+    this.machine = machine;
+    beginRound();
+  }
+
+  /** The last entry of the checkpoint that it was or is being sent; null when nothing is held. */
+  @Nullable TermIndex checkpoint() {
+    HeldCheckpoint known = held;
+    return known == null ? null : known.snapshot().getTermIndex();
+  }
+
+  /** Why the follower does not keep up; null while it does. */
+  @Nullable String trouble() {
+    return trouble;
+  }
+
+  /**
+   * Takes note of how far the follower has come. To be called often.
+   *
+   * @param isHeldBack whether it must stay a learner
+   */
+  void look(BooleanSupplier isHeldBack) {
+    if (!follower.hasAttemptedToInstallSnapshot()
+        && !isHeldBack.getAsBoolean()
+        && copy == null
+        && follower.getMatchIndex() >= roundEnd) {
+      follower.setAttemptedToInstallSnapshot();
+    }
+    if (held == null) {
+      return;
+    }
+    if (copy != null) {
+      lookAtCopy(copy, held);
+    } else if (follower.getMatchIndex() >= roundEnd) {
+      if (millisSince(roundNanos) < SHORT_ROUND_MILLIS) {
+        LOG.info("{}: it keeps up again", follower.getName());
+        trouble = null;
+        close();
+        return;
+      }
+      beginRound();
+    }
+    if (follower.getLastRpcResponseTime().elapsedTimeMs() > AWAY_MILLIS) {
+      LOG.info("{}: it is away again", follower.getName());
+      close();
+    }
+    if (held != null) {
+      held.reached(copy == null ? follower.getMatchIndex() : -1);
+    }
+  }
+
+  private void lookAtCopy(CheckpointCopy current, HeldCheckpoint sent) {
+    long index = sent.snapshot().getIndex();
+    if (!current.end().isDone()) {
+      boolean answers = follower.getLastRpcResponseTime().elapsedTimeMs() < PAUSE_MILLIS;
+      if (answers && current.waitingMillis() > LOST_MILLIS) {
+        giveUp("a part had no answer for " + current.waitingMillis() + " ms", null);
+      }
+      return;
+    }
+    InstallSnapshotReplyProto answer;
+    try {
+      answer = current.end().join();
+    } catch (CompletionException e) {
+      machine.checkpointer().doubt(); // a follower refuses a file that differs from its hash
+      giveUp(String.valueOf(e.getCause()), e.getCause());
+      return;
+    }
+    switch (answer.getResult()) {
+      case SUCCESS, ALREADY_INSTALLED -> {
+        LOG.info("{}: it has the checkpoint of entry {}", follower.getName(), index);
+        follower.setSnapshotIndex(index);
+        current.close();
+        copy = null;
+        trouble = "it has its copy of the data, and gets what was written meanwhile";
+        beginRound();
+      }
+      case NOT_LEADER -> {
+        giveUp("it knows a newer leader", null);
+        boolean unused = appender.onFollowerTerm(answer.getTerm());
+      }
+      default -> giveUp("it answered " + answer.getResult(), null);
+    }
+  }
+
+  private void beginRound() {
+    roundNanos = Ticker.SYSTEM.nanos();
+    roundEnd = appender.getRaftLog().getNextIndex() - 1;
+  }
+
+  private void giveUp(String why, @Nullable Throwable cause) {
+    LOG.warn("{}: the copy of a checkpoint was broken off: {}", follower.getName(), why);
+    LOG.debug("{}: broken off", follower.getName(), cause);
+    trouble = "its copy of the data was broken off: " + why + "; it is sent again";
+    close();
+    failed = true;
+    failedNanos = Ticker.SYSTEM.nanos();
+  }
+
+  /** Sends it the newest checkpoint, unless that is under way or has just failed. */
+  void sendCheckpoint() {
+    if (copy != null || (failed && millisSince(failedNanos) < PAUSE_MILLIS)) {
+      return;
+    }
+    close(); // what was held does not reach it any more
+    HeldCheckpoint newest = machine.holdCheckpoint(follower.getName());
+    if (newest == null) {
+      return;
+    }
+    LOG.info(
+        "{}: the log does not reach it any more; it is sent the checkpoint of entry {}",
+        follower.getName(),
+        newest.snapshot().getIndex());
+    trouble = "the log does not reach it any more; it is sent a copy of the data";
+    held = newest;
+    copy =
+        new CheckpointCopy(
+            connection(),
+            appender
+                .newInstallSnapshotRequests(UUID.randomUUID().toString(), newest.snapshot())
+                .iterator());
+    var unused = copy.end().whenComplete((answer, e) -> appender.getEventAwaitForSignal().signal());
+  }
+
+  private ManagedChannel connection() {
+    RaftServerRpc connections = appender.getServer().getRaftServer().getServerRpc();
+    return ((GuardedServices) connections).dial(follower.getPeer(), LONGEST_ANSWER_BYTES);
+  }
+
+  private static long millisSince(long begin) {
+    return TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin);
+  }
+
+  /** Breaks off what is under way, and holds nothing any more. */
+  @Override
+  public void close() {
+    if (copy != null) {
+      copy.close();
+      copy = null;
+    }
+    if (held != null) {
+      held.close();
+      held = null;
+    }
+  }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.Iterator;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+
+/**
+ * Sends a checkpoint to a follower, one part after the other, each when the last one was answered.
+ * So one part is in memory, however long the checkpoint is. It takes a connection of its own, and
+ * no thread, so that neither entries nor heartbeats wait behind it.
+ */
+final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>, AutoCloseable {
+
+  private final ManagedChannel channel;
+  private final Iterator<InstallSnapshotRequestProto> parts;
+  private final CompletableFuture<InstallSnapshotReplyProto> end = new CompletableFuture<>();
+  private final StreamObserver<InstallSnapshotRequestProto> stream;
+  private volatile long sentNanos;
+
+  /**
+   * Begins to send.
+   *
+   * @param channel to the follower; closed with this
+   * @param parts of the checkpoint; each is made when it is asked for
+   */
+  CheckpointCopy(ManagedChannel channel, Iterator<InstallSnapshotRequestProto> parts) {
+    this.channel = channel;
+    this.parts = parts;
+    this.stream = RaftServerProtocolServiceGrpc.newStub(channel).installSnapshot(this);
+    sendNext();
+  }
+
+  /**
+   * The last answer: that the follower has installed the checkpoint, holds it already, or refuses
+   * it. Fails when the follower cannot be reached, or the checkpoint cannot be read.
+   */
+  CompletableFuture<InstallSnapshotReplyProto> end() {
+    return end;
+  }
+
+  /** How long the part that was sent last has had no answer. */
+  long waitingMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - sentNanos);
+  }
+
+  private void sendNext() {
+    try {
+      InstallSnapshotRequestProto part = parts.next();
+      sentNanos = Ticker.SYSTEM.nanos();
+      stream.onNext(part);
+    } catch (RuntimeException e) { // a file cannot be read, or the stream has ended meanwhile
+      end.completeExceptionally(e);
+    }
+  }
+
+  @Override
+  public void onNext(InstallSnapshotReplyProto answer) {
+    if (answer.getResult() == InstallSnapshotResult.SUCCESS && parts.hasNext()) {
+      sendNext();
+    } else { // it has everything, or takes no more
+      stream.onCompleted();
+      end.complete(answer);
+    }
+  }
+
+  @Override
+  public void onError(Throwable t) {
+    end.completeExceptionally(t);
+  }
+
+  @Override
+  public void onCompleted() {
+    end.completeExceptionally(new IllegalStateException("the follower has ended the stream"));
+  }
+
+  /** Breaks off what has not ended. */
+  @Override
+  public void close() {
+    boolean hasEnded = end.isDone() && !end.isCompletedExceptionally();
+    ManagedChannel unused = hasEnded ? channel.shutdown() : channel.shutdownNow();
+  }
+}

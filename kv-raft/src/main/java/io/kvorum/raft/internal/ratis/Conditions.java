@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Adds to the leader's view of the members what only each of them knows of itself. */
+public final class Conditions {
+
+  private static final long ANSWER_MILLIS = 2_000;
+
+  private Conditions() {}
+
+  /**
+   * The members, with the reason why a voter is not ready as its trouble. The future never fails.
+   *
+   * @param ask asks a member for its condition
+   */
+  public static CompletableFuture<SortedMap<String, GroupMember>> addTo(
+      SortedMap<String, GroupMember> members,
+      Function<GroupMember, CompletableFuture<PeerAnswer>> ask) {
+    SortedMap<String, GroupMember> told = new ConcurrentSkipListMap<>(members);
+    return CompletableFuture.allOf(
+            members.values().stream()
+                .filter(
+                    member -> member.role() == GroupMember.Role.VOTER && member.trouble().isEmpty())
+                .map(
+                    member ->
+                        trouble(
+                                CompletableFuture.completedFuture(member).thenCompose(ask),
+                                PeerAnswer.Condition.UNFIT,
+                                PeerAnswer.Condition.BEHIND,
+                                PeerAnswer.Condition.GROUPS_BEHIND)
+                            .thenAccept(why -> told.put(member.id(), with(member, why))))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(nothing -> new TreeMap<>(told));
+  }
+
+  /**
+   * These facts in the condition of a replica, or why it does not tell. Empty for a release that
+   * tells no condition. The future is bounded, and never fails.
+   */
+  public static CompletableFuture<Optional<String>> trouble(
+      CompletableFuture<PeerAnswer> asked, String... facts) {
+    return asked
+        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+        .handle(
+            (answer, error) -> {
+              if (answer instanceof PeerAnswer.Condition condition) {
+                return Stream.of(facts)
+                    .flatMap(name -> condition.fact(name).stream())
+                    .reduce((some, more) -> some + "; " + more);
+              } else if (answer instanceof PeerAnswer.Refused refused) {
+                return refused.refusal() == Refusal.INVALID
+                    ? Optional.empty()
+                    : Optional.of(refused.why());
+              }
+              return Optional.of(
+                  error == null ? String.valueOf(answer) : CompletionCause.reason(error));
+            });
+  }
+
+  private static GroupMember with(GroupMember member, Optional<String> trouble) {
+    return new GroupMember(
+        member.id(),
+        member.address(),
+        member.role(),
+        member.leads(),
+        member.reachable(),
+        member.entriesBehind(),
+        trouble);
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.util.Timestamp;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How far the replicas have come to which this one sends a group's log, while it leads that group.
+ * New members are among them before they vote. Any thread.
+ */
+public final class Followers {
+
+  /** One of them, as the thread knows it that sends it the log. */
+  interface Follower {
+
+    /** The last entry of the log that it is known to have. */
+    long matchIndex();
+
+    /** For how long it has not answered. */
+    long silentMillis();
+
+    /** Why it does not keep up; null while it does. */
+    @Nullable String trouble();
+
+    /** What to send it now, as it is to hear nothing else; null when that is not so. */
+    @Nullable AppendEntriesRequestProto heartbeat();
+
+    /**
+     * It has answered such a heartbeat.
+     *
+     * @param sent when that was sent
+     */
+    void answered(AppendEntriesReplyProto reply, Timestamp sent);
+  }
+
+  private record Key(UUID group, String id) {}
+
+  private final Map<Key, Follower> followers = new ConcurrentHashMap<>();
+
+  /* Learners that must not vote yet, whatever their logs hold, each with the reason. */
+  private final Map<Key, String> heldBack = new ConcurrentHashMap<>();
+
+  void holdBack(UUID group, String id) {
+    heldBack.put(new Key(group, id), "it gets the data");
+  }
+
+  void explain(UUID group, String id, String why) {
+    heldBack.replace(new Key(group, id), why);
+  }
+
+  void release(UUID group, String id) {
+    heldBack.remove(new Key(group, id));
+  }
+
+  Optional<String> whyHeldBack(UUID group, String id) {
+    return Optional.ofNullable(heldBack.get(new Key(group, id)));
+  }
+
+  void begin(UUID group, String id, Follower follower) {
+    followers.put(new Key(group, id), follower);
+  }
+
+  /** Another thread may have taken its place. */
+  void end(UUID group, String id, Follower follower) {
+    boolean unused = followers.remove(new Key(group, id), follower);
+  }
+
+  /** All of them, by the names of their replicas. */
+  Map<String, List<Follower>> byReplica() {
+    Map<String, List<Follower>> byReplica = new HashMap<>();
+    followers.forEach(
+        (key, follower) ->
+            byReplica.computeIfAbsent(key.id(), id -> new ArrayList<>()).add(follower));
+    return byReplica;
+  }
+
+  Optional<Follower> find(UUID group, String id) {
+    return Optional.ofNullable(followers.get(new Key(group, id)));
+  }
+}

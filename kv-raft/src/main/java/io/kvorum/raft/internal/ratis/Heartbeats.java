@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerGrammar;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.tls.PeerIdentity;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+import org.apache.ratis.util.Timestamp;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the heartbeats of all quiet groups that this node leads in one message to each other node,
+ * and takes those of others. Without it, each group sends its own to each of its followers.
+ *
+ * <p>The appender of a follower still sends one by itself when it has heard nothing for half an
+ * election timeout. So a message that is lost, refused or late costs nothing but more messages.
+ */
+public final class Heartbeats implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Heartbeats.class);
+
+  private final Followers followers;
+  private final Function<UUID, @Nullable GroupServer> groups;
+  private final BiPredicate<AppendEntriesRequestProto, PeerIdentity> guard;
+  private final long periodMillis;
+  private final CountDownLatch closing = new CountDownLatch(1);
+
+  /**
+   * @param groups the groups of this node, by their ids
+   * @param guard whether a heartbeat may reach them
+   * @param electionMinMillis how long a follower waits for its leader at the least
+   */
+  public Heartbeats(
+      Followers followers,
+      Function<UUID, @Nullable GroupServer> groups,
+      BiPredicate<AppendEntriesRequestProto, PeerIdentity> guard,
+      long electionMinMillis) {
+    this.followers = followers;
+    this.groups = groups;
+    this.guard = guard;
+    this.periodMillis = Math.max(1, electionMinMillis / 3);
+  }
+
+  /**
+   * Begins to send; once.
+   *
+   * @param links ask another node
+   */
+  public void start(
+      String node, BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
+    // Its own thread: a group whose log waits for the disk holds it up.
+    Threads.start("kvorum-" + node + "-heartbeats", () -> run(links));
+  }
+
+  private void run(BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
+    try {
+      while (!closing.await(periodMillis, TimeUnit.MILLISECONDS)) {
+        followers
+            .byReplica()
+            .forEach(
+                (replica, all) -> {
+                  if (all.size() > 1) {
+                    sendIfPossible(all, beats -> links.apply(replica, beats));
+                  }
+                });
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /* A group may lose its leadership, or close, while it is asked: the next round is without it. */
+  private static void sendIfPossible(
+      List<Followers.Follower> all, Function<PeerRequest, CompletableFuture<PeerAnswer>> replica) {
+    try {
+      send(all, replica);
+    } catch (RuntimeException e) {
+      LOG.debug("no common heartbeats in this round", e);
+    }
+  }
+
+  private static void send(
+      List<Followers.Follower> all, Function<PeerRequest, CompletableFuture<PeerAnswer>> replica) {
+    List<Followers.Follower> quiet = new ArrayList<>();
+    List<ByteString> beats = new ArrayList<>();
+    Timestamp sent = Timestamp.currentTime();
+    for (Followers.Follower follower : all) {
+      AppendEntriesRequestProto beat = follower.heartbeat();
+      if (beat != null) {
+        quiet.add(follower);
+        beats.add(beat.toByteString());
+      }
+    }
+    if (beats.isEmpty()) {
+      return;
+    }
+    CompletableFuture<Void> unused =
+        replica
+            .apply(new PeerRequest.Heartbeats(beats))
+            .thenAccept(
+                answer -> {
+                  if (answer instanceof PeerAnswer.Heartbeats told
+                      && told.replies().size() == quiet.size()) {
+                    for (int i = 0; i < quiet.size(); i++) {
+                      answered(quiet.get(i), told.replies().get(i), sent);
+                    }
+                  }
+                })
+            .exceptionally(e -> null); // each appender sends its own
+  }
+
+  private static void answered(Followers.Follower follower, ByteString reply, Timestamp sent) {
+    if (reply.isEmpty()) {
+      return;
+    }
+    try {
+      follower.answered(AppendEntriesReplyProto.parseFrom(reply), sent);
+    } catch (InvalidProtocolBufferException e) {
+      LOG.debug("a reply to a heartbeat cannot be read", e);
+    }
+  }
+
+  /** Hands heartbeats to the groups of this node. The future never fails. */
+  public CompletableFuture<ByteString> answer(ByteString request, PeerIdentity sender) {
+    List<CompletableFuture<ByteString>> replies = new ArrayList<>();
+    try {
+      for (ByteString beat :
+          ((PeerRequest.Heartbeats) PeerGrammar.decodeRequest(request)).beats()) {
+        replies.add(
+            reply(beat, sender)
+                .thenApply(AppendEntriesReplyProto::toByteString)
+                .completeOnTimeout(ByteString.EMPTY, periodMillis, TimeUnit.MILLISECONDS)
+                .exceptionally(e -> ByteString.EMPTY));
+      }
+    } catch (IOException e) {
+      return CompletableFuture.completedFuture(
+          PeerGrammar.encode(new PeerAnswer.Refused(Refusal.INVALID, String.valueOf(e))));
+    }
+    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+        .thenApply(nothing -> replies.stream().map(CompletableFuture::join).toList())
+        .thenApply(all -> PeerGrammar.encode(new PeerAnswer.Heartbeats(all)));
+  }
+
+  private CompletableFuture<AppendEntriesReplyProto> reply(ByteString beat, PeerIdentity sender) {
+    try {
+      AppendEntriesRequestProto append = AppendEntriesRequestProto.parseFrom(beat);
+      ByteString id = append.getServerRequest().getRaftGroupId().getId();
+      GroupServer group = groups.apply(RaftGroupId.valueOf(id).getUuid());
+      if (group == null || append.getEntriesCount() > 0 || !guard.test(append, sender)) {
+        throw new IOException("no heartbeat of a member");
+      }
+      return group.hear(append);
+    } catch (IOException | RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    closing.countDown();
+  }
+}

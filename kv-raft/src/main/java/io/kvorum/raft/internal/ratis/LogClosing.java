@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Shortens the closing of a group. Ratis waits for the writer of the log, which notices that only
+ * after its next task, or after a second without one. An interrupt could break a write off.
+ */
+public final class LogClosing {
+
+  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  private LogClosing() {}
+
+  /** To be called when a server is about to be closed. Ends when it is, or with the timer. */
+  public static void hasten(GroupServer server, Scheduler scheduler) {
+    scheduler.later(
+        PERIOD_NANOS,
+        () -> {
+          if (!server.hasStopped()) {
+            if (!server.log().isOpened()) {
+              RatisInternals.wakeWriter(server.log());
+            }
+            hasten(server, scheduler);
+          }
+        });
+  }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.rpc.HostNames;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Threads;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+
+/**
+ * Has the leader change the members, whoever leads: asks again until that is done or the timeout
+ * has passed. What was asked for twice is done once. The methods throw InvalidArgumentException if
+ * the leader refuses the change for good, and UnavailableException if it is not made in time.
+ *
+ * @param leader asks the replica that leads now; its future fails when none is known
+ * @param condition asks a member, given by name and address, for its condition
+ */
+public record MembersChange(
+    Function<PeerRequest, CompletableFuture<PeerAnswer>> leader,
+    Function<Newcomer, CompletableFuture<PeerAnswer>> condition) {
+
+  private static final long PAUSE_MILLIS = 50;
+  private static final long TELLING_MILLIS = 500; // a shorter try knows only that it was short
+  private static final long GRACE_MILLIS = 1_000; // the leader itself says why it is late
+
+  /** Takes a replica in; returns when it has caught up. */
+  public void add(String id, String address, Duration timeout) {
+    HostNames.check(address);
+    // The leader cannot wait for that: a replica that joins needs its answer to go on.
+    run(
+        millis ->
+            leader
+                .apply(new PeerRequest.AddMember(id, address, millis))
+                .thenCompose(
+                    answer ->
+                        answer instanceof PeerAnswer.Done
+                            ? hasCaughtUp(new Newcomer(id, address))
+                            : CompletableFuture.completedFuture(answer)),
+        timeout);
+  }
+
+  /* A member that is away, or tells no condition, is not waited for. */
+  private CompletableFuture<PeerAnswer> hasCaughtUp(Newcomer member) {
+    return CompletableFuture.completedFuture(member)
+        .thenCompose(condition)
+        .handle(
+            (answer, error) -> {
+              Optional<String> why =
+                  answer instanceof PeerAnswer.Condition told
+                      ? told.fact(PeerAnswer.Condition.BEHIND)
+                          .or(() -> told.fact(PeerAnswer.Condition.GROUPS_BEHIND))
+                      : Optional.empty();
+              return why.isEmpty()
+                  ? new PeerAnswer.Done()
+                  : new PeerAnswer.Refused(
+                      Refusal.UNAVAILABLE, member.id() + " is taken in, but " + why.get());
+            });
+  }
+
+  /** Removes one; returns when it does not vote any more. */
+  public void remove(String id, Duration timeout) {
+    run(millis -> leader.apply(new PeerRequest.RemoveMember(id, millis)), timeout);
+  }
+
+  /** Takes one in, and then removes the old one. */
+  public void replace(String old, String id, String address, Duration timeout) {
+    if (old.equals(id)) {
+      throw new InvalidArgumentException(
+          "replica "
+              + id
+              + " does not replace itself: start it, on an empty directory if its own is lost");
+    }
+    Deadline deadline = Deadline.after(timeout);
+    add(id, address, timeout);
+    remove(old, Duration.ofMillis(Math.max(1, deadline.remainingMillis())));
+  }
+
+  /* The request is that of a caller that waits so many milliseconds. */
+  private void run(LongFunction<CompletableFuture<PeerAnswer>> request, Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
+    String why = "";
+    try {
+      while (true) {
+        long left = Math.max(1, deadline.remainingMillis());
+        String told = await(request.apply(left), left + GRACE_MILLIS);
+        if (told.isEmpty()) {
+          return;
+        }
+        why = why.isEmpty() || left >= TELLING_MILLIS ? told : why;
+        if (deadline.hasPassed()) {
+          throw new UnavailableException(
+              "the members were not changed within "
+                  + timeout
+                  + ": "
+                  + why
+                  + ". A change that has begun may still take effect; it is safe to repeat the call",
+              null);
+        }
+        Threads.sleep(Math.min(PAUSE_MILLIS, left));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new UnavailableException("interrupted while the members were changed", e);
+    }
+  }
+
+  /* Returns why it was not done, or nothing. */
+  private String await(CompletableFuture<PeerAnswer> asked, long millis)
+      throws InterruptedException {
+    PeerAnswer answer;
+    try {
+      answer = asked.get(millis, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      Throwable cause = CompletionCause.of(e.getCause() == null ? e : e.getCause());
+      if (cause instanceof InvalidArgumentException) {
+        throw new InvalidArgumentException(String.valueOf(cause.getMessage()));
+      }
+      return String.valueOf(cause.getMessage());
+    } catch (TimeoutException e) {
+      return "the leader does not answer";
+    }
+    if (answer instanceof PeerAnswer.Done) {
+      return "";
+    } else if (answer instanceof PeerAnswer.Refused refused) {
+      if (refused.refusal() == Refusal.INVALID) {
+        throw new InvalidArgumentException(
+            refused.why().contains("unknown kind")
+                ? "the leader runs version 0.1, which changes no members: upgrade it first"
+                : refused.why());
+      }
+      return refused.why();
+    }
+    return String.valueOf(answer);
+  }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica that is to become a member. It is asked first who it is: Raft would wait a minute for
+ * one that does not answer, and would overwrite the data of one that belongs to another group.
+ *
+ * @param id its name
+ * @param address where it should be
+ */
+public record Newcomer(String id, String address) {
+
+  private static final long ANSWER_MILLIS = 2_000;
+
+  /**
+   * Completes if it can join. Fails with InvalidArgumentException if it never can as it is, and
+   * with UnavailableException if it does not answer now.
+   *
+   * @param links of this replica
+   * @param group id of the Raft group
+   * @param level the feature level of the group
+   * @param members address of each member, by name
+   */
+  public CompletableFuture<Void> check(
+      PeerLinks links, UUID group, int level, SortedMap<String, String> members) {
+    PeerLinks link = links.beyond(address);
+    return link.ask(address, new PeerRequest.AskMembers())
+        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+        .handle(
+            (answer, error) -> {
+              judge(group, level, members, answer, error);
+              return (Void) null;
+            })
+        .whenComplete((nothing, error) -> link.close());
+  }
+
+  private void judge(
+      UUID group,
+      int level,
+      SortedMap<String, String> members,
+      @Nullable PeerAnswer answer,
+      @Nullable Throwable error) {
+    if (answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID) {
+      throw refused("runs version 0.1, which joins no group: upgrade it first");
+    } else if (!(answer instanceof PeerAnswer.Members told)) {
+      throw new UnavailableException(
+          "replica "
+              + id
+              + " does not answer at "
+              + address
+              + " yet: "
+              + (error == null ? answer : CompletionCause.reason(error)),
+          error);
+    } else if (!told.self().equals(id)) {
+      throw refused("is named " + told.self());
+    } else if (!told.group().equals(group)) {
+      throw refused("is of another cluster: check the name that it was given with cluster(...)");
+    } else if (Collections.disjoint(told.addresses().entrySet(), members.entrySet())) {
+      throw refused(
+          "knows no member of this group: start it on an empty directory, with join(\"host:port\"),"
+              + " the address of a member");
+    } else if (told.level() < level) {
+      throw refused("runs a release that is too old for this group: upgrade it first");
+    }
+  }
+
+  private InvalidArgumentException refused(String why) {
+    return new InvalidArgumentException(
+        "the replica at " + address + ", to join as " + id + ", " + why);
+  }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.GroupMember.Role;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The members of the group, and how each of them does. Any thread; never blocks. */
+public final class Roster {
+
+  private final GroupServer server;
+  private final GroupMembers members;
+  private final Followers followers;
+  private final PeerLinks links;
+
+  public Roster(GroupServer server, GroupMembers members, Followers followers, PeerLinks links) {
+    this.server = server;
+    this.members = members;
+    this.followers = followers;
+    this.links = links;
+  }
+
+  /**
+   * What the leader sees, by name; what this replica sees when no leader answers within an election
+   * timeout. The future never fails.
+   */
+  public CompletableFuture<SortedMap<String, GroupMember>> find() {
+    String leader = server.leader().orElse(server.self());
+    if (leader.equals(server.self())) {
+      return CompletableFuture.completedFuture(seen());
+    }
+    return links
+        .ask(leader, new PeerRequest.AskMembers())
+        .orTimeout(server.electionMaxMillis(), TimeUnit.MILLISECONDS)
+        .handle((answer, e) -> answer instanceof PeerAnswer.Members told ? told.members() : seen());
+  }
+
+  /** What this replica sees. */
+  public SortedMap<String, GroupMember> seen() {
+    SortedMap<String, GroupMember> seen = new TreeMap<>();
+    Map<String, String> unreachable = links.unreachable();
+    members
+        .newcomers()
+        .forEach((id, at) -> seen.put(id, member(id, at, Role.LEARNER, unreachable.get(id))));
+    members
+        .voters()
+        .forEach((id, at) -> seen.put(id, member(id, at, Role.VOTER, unreachable.get(id))));
+    return seen;
+  }
+
+  /** Keeps a replica that is about to be taken in a learner, until it is released. */
+  public void holdBack(String learner) {
+    followers.holdBack(server.group(), learner);
+  }
+
+  /** Notes why a learner is still held back. */
+  public void explain(String learner, String why) {
+    followers.explain(server.group(), learner, why);
+  }
+
+  /** Lets a learner vote as soon as it has the log. */
+  public void release(String learner) {
+    followers.release(server.group(), learner);
+  }
+
+  private GroupMember member(String id, String address, Role role, @Nullable String unreachable) {
+    boolean isSelf = id.equals(server.self());
+    boolean leads = server.leader().equals(Optional.of(id));
+    Optional<Followers.Follower> follower =
+        server.isElected() ? followers.find(server.group(), id) : Optional.empty();
+    long silent = follower.map(Followers.Follower::silentMillis).orElse(0L);
+    String trouble = unreachable;
+    if (trouble == null && silent > 2L * server.electionMaxMillis()) {
+      trouble = "no answer for " + TimeUnit.MILLISECONDS.toSeconds(silent) + " s";
+    }
+    boolean reachable = isSelf || trouble == null;
+    if (reachable) {
+      trouble =
+          follower
+              .map(Followers.Follower::trouble)
+              .or(() -> followers.whyHeldBack(server.group(), id))
+              .orElse(null);
+    }
+    OptionalLong behind =
+        isSelf && server.isElected()
+            ? OptionalLong.of(0)
+            : follower
+                .map(f -> OptionalLong.of(Math.max(0, server.lastIndex() - f.matchIndex())))
+                .orElse(OptionalLong.empty());
+    return new GroupMember(
+        id, address, role, leads, reachable, behind, Optional.ofNullable(trouble));
+  }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.read;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.fsm.interpret.Lineage;
+import java.util.List;
+
+/**
+ * Refuses the timestamps that a restore or a recovery has left out. A caller with such a timestamp
+ * has seen a state that this store never had. Thread-safe.
+ */
+public final class ForkCheck {
+
+  /** A lineage that is final for the timestamps up to one. */
+  private record Known(long upToTs, Lineage lineage) {}
+
+  private final CheckpointableStore store;
+  private volatile Known known = new Known(0, new Lineage(List.of()));
+
+  public ForkCheck(CheckpointableStore store) {
+    this.store = store;
+  }
+
+  /**
+   * Checks a timestamp against the log as far as the store has applied it. A check is final once
+   * the store has come to the timestamp; repeating it then reads nothing.
+   *
+   * @throws ReadTimestampCompactedException if it was left out
+   */
+  public void check(long ts) {
+    Known now = known;
+    if (now.upToTs() < ts) {
+      long upToTs = store.lastCommitTs(); // first: a later fork leaves out nothing below it
+      now = new Known(upToTs, Lineage.of(store));
+      known = now;
+    }
+    for (Lineage.History history : now.lineage().histories()) {
+      if (history.leavesOut(ts)) {
+        throw new ReadTimestampCompactedException(
+            "timestamp "
+                + ts
+                + " is of another history: the store was restored or recovered to timestamp "
+                + history.parentTs()
+                + " and goes on from "
+                + history.beginTs(),
+            history.beginTs());
+      }
+    }
+  }
+}

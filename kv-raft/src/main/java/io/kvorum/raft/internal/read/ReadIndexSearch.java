@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.read;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The search of one read for its index: asks again, until the deadline, while there is no leader.
+ * At most one attempt is under way or due.
+ */
+final class ReadIndexSearch {
+
+  private static final Backoff BACKOFF = Backoff.ofMillis(5, 100);
+
+  /** Whom the read asks. Methods must not block. */
+  interface Oracle {
+
+    /** Asks whoever leads; null if another replica does, and must not be asked. */
+    @Nullable CompletableFuture<Long> ask();
+
+    /** How the message begins when nobody gave an index in time. */
+    String cause(String lastTrouble);
+  }
+
+  private final Oracle oracle;
+  private final Scheduler scheduler;
+  private final Deadline deadline;
+  private final Consumer<ReadIndexSearch> whenSettled;
+  private final CompletableFuture<Long> result = new CompletableFuture<>();
+  private volatile String lastTrouble = "the leader did not answer";
+  private volatile @Nullable Future<?> alarm;
+
+  // of the attempt under way
+  private int retries;
+
+  ReadIndexSearch(
+      Oracle oracle,
+      Scheduler scheduler,
+      Deadline deadline,
+      Consumer<ReadIndexSearch> whenSettled) {
+    this.oracle = oracle;
+    this.scheduler = scheduler;
+    this.deadline = deadline;
+    this.whenSettled = whenSettled;
+  }
+
+  CompletableFuture<Long> result() {
+    return result;
+  }
+
+  void start() {
+    alarm = scheduler.after(deadline.remainingNanos(), this::expire);
+    attempt();
+  }
+
+  void fail(RuntimeException error) {
+    if (result.completeExceptionally(error)) {
+      settled();
+    }
+  }
+
+  private void attempt() {
+    if (result.isDone()) {
+      return;
+    }
+    if (deadline.hasPassed()) { // the alarm is late
+      expire();
+      return;
+    }
+    CompletableFuture<Long> answer = oracle.ask();
+    if (answer == null) {
+      fail(new NotConfirmedException("this replica does not lead"));
+      return;
+    }
+    CompletableFuture<Void> unused =
+        answer.handle( // one stage for both ends: each of them may lead to an attempt
+            (index, error) -> {
+              answered(index, error);
+              return null;
+            });
+  }
+
+  private void answered(@Nullable Long index, @Nullable Throwable error) {
+    if (index == null) {
+      tryLater(NotConfirmedException.why(error));
+    } else if (result.complete(index)) {
+      settled();
+    }
+  }
+
+  private void tryLater(String why) {
+    lastTrouble = why;
+    scheduler.later(Math.min(BACKOFF.nanos(retries++), deadline.remainingNanos()), this::attempt);
+  }
+
+  private void expire() {
+    fail(
+        new UnavailableException(
+            oracle.cause(lastTrouble) + "; no leader confirmed the read before its deadline",
+            null));
+  }
+
+  private void settled() {
+    Future<?> timeout = alarm;
+    if (timeout != null) {
+      timeout.cancel(false);
+    }
+    whenSettled.accept(this);
+  }
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.read;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.concurrent.CompletableFuture;
+
+/** Finds the timestamp at which this replica's own store is to be read. */
+public interface TimestampSource {
+
+  /**
+   * The timestamp for a read that begins now. No commit ever lands at or below it afterwards. The
+   * future fails with UnavailableException at the deadline, and completes on a thread that must not
+   * be held up.
+   */
+  CompletableFuture<Long> find(ReadOptions options, Deadline deadline);
+
+  /** The timestamp for a read of these keys alone. */
+  default CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
+    return find(options, deadline);
+  }
+
+  /** The timestamp for a read of this key alone. */
+  default CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
+    return find(options, deadline);
+  }
+}

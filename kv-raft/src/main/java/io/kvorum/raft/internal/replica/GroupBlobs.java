@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KvException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.backup.BackupBlobs;
+import io.kvorum.raft.internal.blob.BlobBacklog;
+import io.kvorum.raft.internal.blob.BlobSource;
+import io.kvorum.raft.internal.blob.BlobUser;
+import io.kvorum.raft.internal.health.CaughtUp;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** The blobs that the store of one group refers to. Thread-safe. */
+final class GroupBlobs implements BlobUser, CaughtUp.Parts {
+
+  private final CheckpointableStore store;
+  private final AppliedWaiters applied;
+  private final TimestampSource readTimestamps;
+  private final BlobSource source;
+  private final Host host;
+  private final BlobBacklog backlog;
+  private volatile boolean isStalled; // the newest fetch waits for a member that does not answer
+
+  /**
+   * @param others names of the other members
+   */
+  GroupBlobs(
+      Host host,
+      ReplicaState state,
+      TimestampSource readTimestamps,
+      BlobSource source,
+      Supplier<Set<String>> others) {
+    this.store = state.store();
+    this.applied = state.applied();
+    this.readTimestamps = readTimestamps;
+    this.source = source;
+    this.host = host;
+    this.backlog =
+        new BlobBacklog(
+            host.id() + " of " + host.settings().cluster(),
+            () -> state.applied().applied().index(),
+            others,
+            Ticker.SYSTEM::nanos);
+  }
+
+  @Override
+  public long catchUp(Deadline deadline) {
+    return Waiting.until(
+        deadline,
+        readTimestamps.find(ReadOptions.linearizable(), deadline),
+        UnavailableException::new);
+  }
+
+  @Override
+  public long visit(Consumer<Blob> visitor) {
+    return BlobReads.visit(store, visitor);
+  }
+
+  @Override
+  public boolean fetch(Blob blob, Deadline deadline) {
+    try {
+      boolean isHere = source.fetch(blob, deadline);
+      isStalled = false;
+      return isHere;
+    } catch (KvException e) {
+      isStalled = e instanceof UnavailableException;
+      throw e;
+    }
+  }
+
+  @Override
+  public BlobBacklog backlog() {
+    return backlog;
+  }
+
+  @Override
+  public int lost() {
+    return backlog.lost();
+  }
+
+  @Override
+  public Optional<String> lacking(long index) {
+    synchronized (this) { // a second caller gets the result of the first one's look
+      if (backlog.await(index)) {
+        if (refersToNone()) {
+          backlog.noneAt(index);
+        } else {
+          host.keeper().wake();
+        }
+      }
+    }
+    if (backlog.isDone(index, CaughtUp.MOST_DELAY)) {
+      return Optional.empty();
+    }
+    int wanted = backlog.wanted();
+    return Optional.of(
+        wanted == 0 ? "it looks for missing parts of large values" : toFetch(wanted));
+  }
+
+  /* Most groups have no large values, and need not wait for the keeper. */
+  private boolean refersToNone() {
+    try {
+      return store.scanRecords(BlobReads.records(), 1).isEmpty();
+    } catch (IllegalStateException | KvException e) {
+      return false; // the store is being replaced or has failed: the keeper looks later
+    }
+  }
+
+  private String toFetch(int blobs) {
+    return blobs
+        + " parts of large values are still to be fetched"
+        + (isStalled ? ", and no member that answers has given them" : "");
+  }
+
+  /* A silent member may hold the only copy, so only the operator can give it up. */
+  private String advice(Set<Blob> missing) {
+    return ". They belong to the keys "
+        + BackupBlobs.shown(BlobReads.keys(store, missing))
+        + ". Start the silent members. If a disk is gone for good, start its member on an empty"
+        + " directory: parts that no member holds then count as lost";
+  }
+
+  /** Tells another replica, or this one, whether nothing is missing here. */
+  CompletableFuture<PeerAnswer> answer(PeerRequest.HoldsBlobs request) {
+    return applied
+        .await(request.index())
+        .thenApplyAsync(
+            position -> {
+              if (request.upload() != 0 || lacking(request.index()).isPresent()) {
+                Set<Blob> missing = missing(request.upload());
+                if (!missing.isEmpty()) {
+                  String advice = isStalled && request.upload() == 0 ? advice(missing) : "";
+                  throw new UnavailableException(toFetch(missing.size()) + advice, null);
+                }
+              }
+              return new PeerAnswer.Done();
+            },
+            host.blobs().threads());
+  }
+
+  /* Of one upload; or 0: of all, but for the lost ones. */
+  private Set<Blob> missing(long upload) {
+    Set<Blob> missing = new LinkedHashSet<>();
+    Consumer<Blob> visitor =
+        blob -> {
+          if (!source.has(blob)) {
+            missing.add(blob);
+          }
+        };
+    try {
+      if (upload == 0) {
+        long unused = visit(visitor);
+        backlog.dropLost(missing);
+      } else {
+        BlobReads.visit(store, upload, visitor);
+      }
+      return missing;
+    } catch (IllegalStateException e) { // a copy of the whole store takes its place
+      throw new UnavailableException("the store cannot be read at the moment", e);
+    }
+  }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Has this replica taken into a group that does not know it yet. Of one thread.
+ *
+ * <p>Once it is a member the others may need its vote at any moment, so it finds out before from
+ * when on it may vote: it asks the leader, which must not count it among the members, what is
+ * committed. {@link io.kvorum.raft.internal.member} says why that is enough.
+ */
+final class Joiner {
+
+  private static final long QUESTION_MILLIS = 1_000;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private final GroupServer server;
+  private final PeerLinks links;
+  private final Supplier<Set<String>> others;
+  private long committedBefore = -1; // by the members without this replica; -1: not known
+
+  /**
+   * @param others names of the members, as far as this replica knows
+   */
+  Joiner(GroupServer server, PeerLinks links, Supplier<Set<String>> others) {
+    this.server = server;
+    this.links = links;
+    this.others = others;
+  }
+
+  /**
+   * Asks whoever leads, and returns when this replica is a member.
+   *
+   * @param holdsAll told a term, perhaps more than once, when this replica holds all that was
+   *     committed without it; never if it was a member all along
+   * @throws UnavailableException if it is no member at the deadline; it may become one later
+   */
+  void join(String address, Deadline deadline, LongConsumer holdsAll) {
+    String why = "no member was reached";
+    for (String peer : others.get()) {
+      try {
+        PeerAnswer answer = askToBeAdded(orNewerLeader(peer), address, deadline, holdsAll);
+        if (answer instanceof PeerAnswer.Done) {
+          return;
+        } else if (answer instanceof PeerAnswer.Refused refused) {
+          if (refused.refusal() == Refusal.INVALID) {
+            throw new InvalidArgumentException(refused.why());
+          }
+          why = refused.why();
+        }
+      } catch (KvException e) {
+        why = String.valueOf(e.getMessage());
+      }
+    }
+    throw new UnavailableException("replica " + server.self() + " is no member yet: " + why, null);
+  }
+
+  /* The address of the leader, if that has joined since this replica was told the members. */
+  private String orNewerLeader(String peer) {
+    if (!(ask(peer, new PeerRequest.AskMembers()) instanceof PeerAnswer.Members told)) {
+      return peer;
+    }
+    return told.members().values().stream()
+        .filter(member -> member.leads() && !others.get().contains(member.id()))
+        .map(GroupMember::address)
+        .findFirst()
+        .orElse(peer);
+  }
+
+  private PeerAnswer askToBeAdded(
+      String peer, String address, Deadline deadline, LongConsumer holdsAll) {
+    if (committedBefore < 0 && leadsWithoutSelf(peer)) {
+      committedBefore = committed(peer);
+    }
+    long millis = Math.max(1, deadline.remainingMillis());
+    CompletableFuture<PeerAnswer> answer =
+        links
+            .ask(peer, new PeerRequest.AddMember(server.self(), address, millis))
+            .orTimeout(millis, TimeUnit.MILLISECONDS);
+    while (!answer.isDone()) {
+      if (committedBefore >= 0 && server.commitIndex() >= committedBefore) {
+        holdsAll.accept(server.term());
+      }
+      Waiting.pause(POLL_NANOS, "while this replica joined its group");
+    }
+    return Waiting.until(deadline, answer, UnavailableException::new);
+  }
+
+  private boolean leadsWithoutSelf(String peer) {
+    if (!(ask(peer, new PeerRequest.AskMembers()) instanceof PeerAnswer.Members told)) {
+      return false;
+    }
+    GroupMember asked = told.members().get(told.self());
+    return asked != null && asked.leads() && !told.addresses().containsKey(server.self());
+  }
+
+  private long committed(String leader) {
+    PeerAnswer answer =
+        ask(leader, new PeerRequest.ReadIndex(server.self(), QUESTION_MILLIS, false));
+    if (answer instanceof PeerAnswer.Index index) {
+      return index.index();
+    }
+    throw new UnavailableException(leader + " does not say what is committed: " + answer, null);
+  }
+
+  private PeerAnswer ask(String peer, PeerRequest question) {
+    return Waiting.until(
+        Deadline.after(Duration.ofMillis(QUESTION_MILLIS)),
+        links.ask(peer, question).orTimeout(QUESTION_MILLIS, TimeUnit.MILLISECONDS),
+        UnavailableException::new);
+  }
+}

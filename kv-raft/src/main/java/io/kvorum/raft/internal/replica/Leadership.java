@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.read.ReadIndexes;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.RaftClientReply;
+
+/** Moves leadership from one replica to another. */
+public final class Leadership {
+
+  private static final long SHORTEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long LONGEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /* What is behind by more could not catch up within an election, and writes wait meanwhile. */
+  private static final long MOST_BEHIND = 1_000;
+
+  private final GroupServer server;
+  private final PeerLinks links;
+  private final ReadIndexes reads;
+
+  Leadership(GroupServer server, PeerLinks links, ReadIndexes reads) {
+    this.server = server;
+    this.links = links;
+    this.reads = reads;
+  }
+
+  /** Moves it to a peer, from whichever replica leads; see {@link KvNode#transferLeadership}. */
+  public void transfer(String to, Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
+    if (!server.voters().current().contains(to)) {
+      throw new InvalidArgumentException(
+          "peer " + to + " is not one of the replicas " + new TreeSet<>(server.voters().current()));
+    }
+    String why = "no leader is known";
+    long absentSince = 0;
+    long next = Ticker.SYSTEM.nanos();
+    long poll = SHORTEST_POLL_NANOS;
+    while (!deadline.hasPassed()) {
+      Optional<String> leader = server.leader();
+      long began = Ticker.SYSTEM.nanos();
+      if (leader.isPresent() && leader.get().equals(to)) {
+        if (!to.equals(server.self()) || server.isReadyLeader()) {
+          return;
+        }
+      } else if (leader.isPresent() && began - next >= 0) {
+        Optional<String> absence = absence(to);
+        if (absence.isEmpty()) {
+          absentSince = 0;
+          why = ask(leader.get(), to, deadline);
+        } else if (absentSince == 0) {
+          absentSince = began;
+        } else if (began - absentSince > electionNanos()) {
+          throw new UnavailableException(
+              absence.get() + "; leadership stays with " + leader.get(), null);
+        }
+        // Writes wait while leadership moves, so they get twice that time between two attempts.
+        next = Ticker.SYSTEM.nanos() + 2 * (Ticker.SYSTEM.nanos() - began);
+        poll = SHORTEST_POLL_NANOS;
+      }
+      Threads.park(poll);
+      poll = Math.min(2 * poll, LONGEST_POLL_NANOS);
+      if (Thread.interrupted()) {
+        Thread.currentThread().interrupt();
+        throw new UnavailableException("interrupted while leadership moved to " + to, null);
+      }
+    }
+    throw new UnavailableException(
+        why + "; leadership did not move to " + to + " within " + timeout, null);
+  }
+
+  /* Why a peer cannot be reached from here. */
+  private Optional<String> absence(String peer) {
+    if (peer.equals(server.self())) {
+      return Optional.empty();
+    }
+    try {
+      PeerAnswer unused =
+          links
+              .ask(peer, new PeerRequest.TermProbe(server.self()))
+              .orTimeout(electionNanos(), TimeUnit.NANOSECONDS)
+              .join();
+      return Optional.empty();
+    } catch (CompletionException e) {
+      String why = links.unreachable().getOrDefault(peer, "no answer");
+      return Optional.of(peer + " (" + why + ") cannot be reached");
+    }
+  }
+
+  private long electionNanos() {
+    return TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis());
+  }
+
+  /** Moves it from this replica, which must lead, to the best of the others that can be reached. */
+  CompletableFuture<Void> handOver(Deadline deadline) {
+    Set<String> others = new TreeSet<>(server.others());
+    others.removeAll(links.unreachable().keySet());
+    others.removeAll(server.silentSince(server.electionMaxMillis()));
+    return conditions(others, deadline.remainingMillis() / 4)
+        .thenCompose(
+            told -> {
+              Set<String> able = new TreeSet<>(told.keySet());
+              told.forEach(
+                  (id, condition) -> {
+                    if (condition.fact(PeerAnswer.Condition.UNFIT).isPresent()
+                        || condition.fact(PeerAnswer.Condition.BEHIND).isPresent()) {
+                      able.remove(id);
+                    }
+                  });
+              return handOver(able.isEmpty() ? others : able, deadline);
+            });
+  }
+
+  /** Moves it from this replica, which must lead, to the one of these that is the least behind. */
+  CompletableFuture<Void> handOver(Set<String> successors, Deadline deadline) {
+    return successors.stream()
+        .min(Comparator.comparingLong(server::entriesBehind))
+        .map(nearest -> move(nearest, deadline))
+        .orElseGet(() -> refused("no other replica can be reached"));
+  }
+
+  /**
+   * The conditions of those peers that answer within so long, and an election timeout at most. That
+   * of an older version has no facts. The future never fails.
+   */
+  CompletableFuture<Map<String, PeerAnswer.Condition>> conditions(Set<String> peers, long millis) {
+    Map<String, PeerAnswer.Condition> told = new ConcurrentHashMap<>();
+    List<CompletableFuture<Void>> asked = new ArrayList<>();
+    for (String peer : peers) {
+      asked.add(
+          links
+              .ask(peer, new PeerRequest.AskCondition())
+              .thenAccept(
+                  answer -> {
+                    if (answer instanceof PeerAnswer.Condition condition) {
+                      told.put(peer, condition);
+                    } else if (answer instanceof PeerAnswer.Refused refused
+                        && refused.refusal() == Refusal.INVALID) {
+                      told.put(peer, new PeerAnswer.Condition(Map.of()));
+                    }
+                  }));
+    }
+    return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+        .orTimeout(Math.min(millis, server.electionMaxMillis()), TimeUnit.MILLISECONDS)
+        .handle((nothing, missing) -> Map.copyOf(told));
+  }
+
+  /**
+   * Moves it from this replica, which must lead, unless the peer says that it is unfit. The future
+   * fails saying why it did not move.
+   */
+  CompletableFuture<Void> transferHere(String to, Deadline deadline) {
+    Set<String> peer = server.others().contains(to) ? Set.of(to) : Set.of();
+    return conditions(peer, deadline.remainingMillis() / 4)
+        .thenCompose(
+            told ->
+                Optional.ofNullable(told.get(to))
+                    .flatMap(condition -> condition.fact(PeerAnswer.Condition.UNFIT))
+                    .map(why -> refused(to + " is unfit to lead: " + why))
+                    .orElseGet(() -> move(to, deadline)));
+  }
+
+  /*
+   * No write is taken until it has moved or failed, so that is not begun with a replica that could
+   * not take over, and ends after an election timeout.
+   */
+  private CompletableFuture<Void> move(String to, Deadline deadline) {
+    if (server.silentSince(server.electionMaxMillis()).contains(to)) {
+      return refused(to + " does not answer the leader");
+    }
+    long behind = server.entriesBehind(to);
+    if (behind > MOST_BEHIND) {
+      return refused(to + " is " + behind + " entries behind the leader");
+    }
+    reads.handingOver();
+    long millis = Math.max(1, deadline.atMost(server.electionMaxMillis()).remainingMillis());
+    return server
+        .transferLeadership(to, millis)
+        .orTimeout(2 * millis, TimeUnit.MILLISECONDS)
+        .thenAccept(Leadership::check);
+  }
+
+  private static CompletableFuture<Void> refused(String why) {
+    return CompletableFuture.failedFuture(new UnavailableException(why, null));
+  }
+
+  private static void check(RaftClientReply reply) {
+    if (!reply.isSuccess()) {
+      throw new UnavailableException(String.valueOf(reply.getException()), reply.getException());
+    }
+  }
+
+  /* Returns why it may not have worked. */
+  private String ask(String leader, String to, Deadline deadline) {
+    try {
+      if (leader.equals(server.self())) {
+        Void unused =
+            Waiting.until(deadline, transferHere(to, deadline), UnavailableException::new);
+        return "the leader agreed, but the new one was not heard of";
+      }
+      PeerAnswer answer =
+          Waiting.until(
+              deadline,
+              links
+                  .ask(leader, new PeerRequest.Transfer(to, deadline.remainingMillis()))
+                  .orTimeout(Math.max(1, deadline.remainingMillis()), TimeUnit.MILLISECONDS),
+              UnavailableException::new);
+      return leader + ": " + answer;
+    } catch (KvException | CompletionException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+}

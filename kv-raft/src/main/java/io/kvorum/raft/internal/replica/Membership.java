@@ -1,0 +1,335 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.blob.BlobHolders;
+import io.kvorum.raft.internal.ratis.Conditions;
+import io.kvorum.raft.internal.ratis.GroupMembers;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.ratis.MembersChange;
+import io.kvorum.raft.internal.ratis.Newcomer;
+import io.kvorum.raft.internal.ratis.Roster;
+import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.LongConsumer;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
+import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds members to the group and removes them, one at a time. Whichever replica is asked, the leader
+ * does it; what was asked for twice is done once.
+ */
+public final class Membership {
+
+  private static final Duration HAND_OVER = Duration.ofSeconds(2);
+  private static final String UNDER_WAY = "another change of the members is under way";
+
+  private final GroupServer server;
+  private final GroupMembers members;
+  private final Roster roster;
+  private final PeerLinks links;
+  private final Leadership leadership;
+  private final IntSupplier level;
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Scheduler scheduler;
+  private final MembersChange change = new MembersChange(this::askLeader, this::askAt);
+  private final Joiner joiner;
+  private volatile Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval =
+      remove -> CompletableFuture.completedFuture(null);
+  private @Nullable Addition addition; // the newest; guarded by this
+
+  private record Addition(Newcomer learner, CompletableFuture<Void> end) {}
+
+  /**
+   * @param level the feature level of the group
+   * @param ask asks any member, this one included
+   */
+  Membership(
+      GroupServer server,
+      GroupMembers members,
+      Roster roster,
+      PeerLinks links,
+      Leadership leadership,
+      IntSupplier level,
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
+      Scheduler scheduler) {
+    this.server = server;
+    this.members = members;
+    this.roster = roster;
+    this.links = links;
+    this.leadership = leadership;
+    this.level = level;
+    this.ask = ask;
+    this.scheduler = scheduler;
+    this.joiner = new Joiner(server, links, this::others);
+  }
+
+  /** The address of each member that votes, by name. */
+  public SortedMap<String, String> addresses() {
+    return members.addresses();
+  }
+
+  /** The members and how they do, see {@link Roster}. */
+  public Roster roster() {
+    return roster;
+  }
+
+  /** The same with the condition that each member tells. The future is bounded, and never fails. */
+  public CompletableFuture<SortedMap<String, GroupMember>> members() {
+    return roster
+        .find()
+        .thenCompose(seen -> Conditions.addTo(seen, member -> askCondition(member.id())));
+  }
+
+  /* This replica's log may not name the new member yet. */
+  private CompletableFuture<PeerAnswer> askAt(Newcomer member) {
+    PeerLinks link = links.beyond(member.address());
+    return link.ask(member.address(), new PeerRequest.AskCondition())
+        .whenComplete((answer, error) -> link.close());
+  }
+
+  private CompletableFuture<PeerAnswer> askCondition(String member) {
+    return ask.apply(member, new PeerRequest.AskCondition());
+  }
+
+  /** The index of the log entry that names the members; negative while only the settings do. */
+  public long index() {
+    return members.index();
+  }
+
+  /** Has each removal wait for this step, whose failure refuses it. */
+  public void beforeRemoval(Function<PeerRequest.RemoveMember, CompletableFuture<Void>> step) {
+    beforeRemoval = step;
+  }
+
+  /** The names of the members without this one. */
+  Set<String> others() {
+    Set<String> others = new TreeSet<>(addresses().keySet());
+    others.remove(server.self());
+    return others;
+  }
+
+  /** Asks whoever leads. */
+  public MembersChange change() {
+    return change;
+  }
+
+  /** Asks to be taken in, see {@link Joiner#join}. */
+  void join(String address, Deadline deadline, LongConsumer holdsAll) {
+    joiner.join(address, deadline, holdsAll);
+  }
+
+  private CompletableFuture<PeerAnswer> askLeader(PeerRequest request) {
+    String known = server.leader().orElse(null);
+    if (known == null) {
+      return CompletableFuture.failedFuture(new UnavailableException("no leader is known", null));
+    }
+    return known.equals(server.self())
+        ? changeHere(request).thenApply(nothing -> new PeerAnswer.Done())
+        : links.ask(known, request);
+  }
+
+  /** Changes them as the leader; the future fails saying why they are not changed. */
+  CompletableFuture<Void> changeHere(PeerRequest request) {
+    if (!server.isReadyLeader()) {
+      return refused("this replica does not lead");
+    }
+    return request instanceof PeerRequest.AddMember add
+        ? addHere(add)
+        : removeHere((PeerRequest.RemoveMember) request);
+  }
+
+  private CompletableFuture<Void> addHere(PeerRequest.AddMember add) {
+    SortedMap<String, String> from = members.addresses();
+    if (from.containsKey(add.id())) {
+      return CompletableFuture.completedFuture(null);
+    } else if (from.containsValue(add.address())) {
+      return CompletableFuture.failedFuture(
+          new InvalidArgumentException(
+              "address " + add.address() + " is that of another member of " + from));
+    }
+    Newcomer learner = new Newcomer(add.id(), add.address());
+    return learner
+        .check(links, members.group(), level.getAsInt(), from)
+        .thenCompose(nothing -> takeIn(learner, from))
+        .orTimeout(add.timeoutMillis(), TimeUnit.MILLISECONDS)
+        .exceptionally(error -> late(add.id(), error));
+  }
+
+  /* A learner may need hours, and asks again meanwhile. */
+  private synchronized CompletableFuture<Void> takeIn(
+      Newcomer learner, SortedMap<String, String> from) {
+    if (addition != null && !addition.end().isDone()) {
+      return addition.learner().equals(learner)
+          ? addition.end()
+          : refused(UNDER_WAY + ": " + addition.learner().id() + " is being taken in");
+    }
+    SortedMap<String, String> to = new TreeMap<>(from);
+    to.put(learner.id(), learner.address());
+    boolean mayHaveParts = mayHaveParts();
+    if (mayHaveParts) {
+      roster.holdBack(learner.id());
+    }
+    CompletableFuture<Void> end = members.change(from, to).handle(this::settled);
+    if (mayHaveParts) {
+      PeerLinks link = links.beyond(learner.address());
+      new Promotion(learner, link, server, roster, scheduler, end).begin();
+      end =
+          end.whenComplete(
+              (nothing, error) -> {
+                roster.release(learner.id());
+                link.close();
+              });
+    }
+    addition = new Addition(learner, end);
+    return end;
+  }
+
+  private boolean mayHaveParts() {
+    return level.getAsInt() >= Request.PARTS_LEVEL;
+  }
+
+  private CompletableFuture<Void> removeHere(PeerRequest.RemoveMember remove) {
+    SortedMap<String, String> from = members.addresses();
+    SortedMap<String, String> to = new TreeMap<>(from);
+    if (to.remove(remove.id()) == null) {
+      return roster.seen().containsKey(remove.id())
+          ? refused(remove.id() + " is just being taken in")
+          : CompletableFuture.completedFuture(null);
+    } else if (to.isEmpty()) {
+      return CompletableFuture.failedFuture(
+          new InvalidArgumentException(
+              "replica " + remove.id() + " is the last member of its group: close it instead"));
+    }
+    Set<String> left = new TreeSet<>(to.keySet());
+    left.removeAll(links.unreachable().keySet());
+    left.removeAll(server.silentSince(2L * server.electionMaxMillis()));
+    if (left.size() <= to.size() / 2) {
+      return refused(
+          "without "
+              + remove.id()
+              + " no majority would be left: of "
+              + to.keySet()
+              + " only "
+              + left
+              + " can be reached");
+    }
+    // The time bounds the checks themselves: a removal must not begin long after its refusal.
+    return holdParts(to.keySet())
+        .thenCompose(nothing -> haveCaughtUp(left, to.keySet()))
+        .orTimeout(remove.timeoutMillis(), TimeUnit.MILLISECONDS)
+        .thenCompose(nothing -> beforeRemoval.apply(remove))
+        .thenCompose(
+            nothing ->
+                remove.id().equals(server.self())
+                    ? handOver()
+                    : members.change(from, to).handle(this::settled))
+        .orTimeout(remove.timeoutMillis(), TimeUnit.MILLISECONDS)
+        .exceptionallyCompose(
+            error ->
+                CompletionCause.of(error) instanceof TimeoutException
+                    ? refused("the members that stay have not caught up, or do not answer")
+                    : CompletableFuture.failedFuture(error));
+  }
+
+  /* A leader that removes itself would leave the group without one for a while. */
+  private CompletableFuture<Void> handOver() {
+    return leadership
+        .handOver(Deadline.after(HAND_OVER))
+        .thenCompose(moved -> refused("the leader that is to leave has handed over"));
+  }
+
+  /* Up to the newest commit, without the grace of a replica that keeps up. */
+  private CompletableFuture<Void> holdParts(Set<String> staying) {
+    return mayHaveParts()
+        ? new BlobHolders(ask).check(new Voters(staying, Set.of()), server.commitIndex(), 0)
+        : CompletableFuture.completedFuture(null);
+  }
+
+  private CompletableFuture<Void> haveCaughtUp(Set<String> reached, Set<String> staying) {
+    Map<String, String> behind = new ConcurrentSkipListMap<>();
+    return CompletableFuture.allOf(
+            reached.stream()
+                .map(
+                    member ->
+                        Conditions.trouble(askCondition(member), PeerAnswer.Condition.BEHIND)
+                            .thenAccept(
+                                trouble -> trouble.ifPresent(why -> behind.put(member, why))))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenCompose(
+            nothing ->
+                reached.size() - behind.size() > staying.size() / 2
+                    ? CompletableFuture.completedFuture(null)
+                    : refused("no majority of " + staying + " has caught up: " + behind));
+  }
+
+  /* A change goes on when its caller has no time left. */
+  private @Nullable Void late(String id, Throwable error) {
+    Throwable cause = CompletionCause.of(error);
+    if (!(cause instanceof TimeoutException)) {
+      throw new CompletionException(cause);
+    }
+    GroupMember learner = roster.seen().get(id);
+    throw new UnavailableException(
+        learner == null
+            ? id + " could not be taken in before the time was over"
+            : id
+                + " still gets the data"
+                + (learner.entriesBehind().isPresent()
+                    ? ", and is " + learner.entriesBehind().getAsLong() + " log entries behind"
+                    : "")
+                + learner.trouble().map(why -> " (" + why + ")").orElse("")
+                + "; it votes as soon as it has caught up",
+        cause);
+  }
+
+  private @Nullable Void settled(@Nullable RaftClientReply reply, @Nullable Throwable error) {
+    Throwable cause = error != null ? error : reply == null ? null : reply.getException();
+    if (cause == null) {
+      return null;
+    }
+    cause = CompletionCause.of(cause);
+    if (cause instanceof InvalidArgumentException || cause instanceof KvException) {
+      throw (RuntimeException) cause;
+    } else if (cause instanceof ReconfigurationInProgressException) {
+      throw new UnavailableException(UNDER_WAY, cause);
+    }
+    if (cause instanceof IllegalStateException
+        || cause instanceof ReconfigurationTimeoutException) {
+      // Ratis 3.3.0 keeps appenders of those who left under this leader, and stops those of a
+      // change that failed; under the next leader all is new.
+      CompletableFuture<Void> unused =
+          leadership.handOver(Deadline.after(HAND_OVER)).exceptionally(e -> null);
+    }
+    throw new UnavailableException(String.valueOf(cause.getMessage()), cause);
+  }
+
+  private static CompletableFuture<Void> refused(String why) {
+    return CompletableFuture.failedFuture(new UnavailableException(why, null));
+  }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.member.EligibilityCheck;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.submit.Submitter;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has an entry committed that changes nothing, and waits until this replica has applied it. It
+ * votes from then on, also while it still fetches parts of large values: the others may need its
+ * vote to have a leader. A replica that joins a group has itself taken in before: it could not
+ * follow a leader otherwise.
+ *
+ * @param joinAddress where the others reach a replica that joins; null for one that belongs already
+ */
+record NewEntry(
+    GroupServer server,
+    Submitter submitter,
+    AppliedWaiters waiters,
+    Membership membership,
+    @Nullable String joinAddress)
+    implements EligibilityCheck.Barrier {
+
+  private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(10);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  @Override
+  public LogPosition pass(BooleanSupplier goOn, LongConsumer holdsAll) {
+    Deadline deadline = Deadline.after(COMMIT_TIMEOUT);
+    server.pauseElections(true); // also until the next try, when this one fails
+    if (joinAddress != null) {
+      membership.join(joinAddress, deadline, holdsAll);
+    }
+    LogPosition entry =
+        Waiting.until(
+                deadline,
+                submitter.urgent(Commands.of(new Request.Clock(0)), deadline),
+                UnavailableException::new)
+            .position();
+    // A copy of the whole store may come first: it takes as long as it takes.
+    CompletableFuture<LogPosition> applied = waiters.await(entry.index()); // it is hurried for that
+    while (!applied.isDone()) {
+      if (!goOn.getAsBoolean()) {
+        throw new UnavailableException("the replica is closing", null);
+      }
+      Threads.park(POLL_NANOS);
+    }
+    LogPosition unused = Waiting.until(deadline, applied, UnavailableException::new);
+    server.pauseElections(false);
+    return entry;
+  }
+}

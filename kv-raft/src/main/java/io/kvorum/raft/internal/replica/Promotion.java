@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.raft.internal.health.CaughtUp;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.ratis.Newcomer;
+import io.kvorum.raft.internal.ratis.Roster;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps a learner from becoming a voter until it holds the bytes of large values. Raft itself waits
+ * for the log alone.
+ *
+ * <p>The leader asks in rounds, each for what was committed at its beginning. After a short round
+ * the learner has caught up.
+ *
+ * @param link to the learner, at its address
+ * @param change of the members; the questions end with it
+ */
+record Promotion(
+    Newcomer learner,
+    PeerLinks link,
+    GroupServer server,
+    Roster roster,
+    Scheduler scheduler,
+    CompletableFuture<?> change) {
+
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long ANSWER_MILLIS = 5_000;
+
+  /** Begins a round. */
+  void begin() {
+    ask(server.commitIndex(), Deadline.after(CaughtUp.MOST_DELAY));
+  }
+
+  private void ask(long index, Deadline shortRound) {
+    GroupMember seen = roster.seen().get(learner.id());
+    if (change.isDone()) {
+      return;
+    } else if (seen == null
+        || seen.entriesBehind().orElse(Long.MAX_VALUE) > server.lastIndex() - index) {
+      scheduler.later(PAUSE_NANOS, () -> ask(index, shortRound)); // the log comes first
+      return;
+    }
+    CompletableFuture<PeerAnswer> unused =
+        link.ask(learner.address(), new PeerRequest.HoldsBlobs(index, 0))
+            .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+            .whenComplete(
+                (answer, error) -> {
+                  if (!(answer instanceof PeerAnswer.Done)) {
+                    if (answer instanceof PeerAnswer.Refused refused) {
+                      roster.explain(learner.id(), refused.why());
+                    }
+                    scheduler.later(PAUSE_NANOS, () -> ask(index, shortRound));
+                  } else if (shortRound.hasPassed()) {
+                    begin();
+                  } else if (!change.isDone()) {
+                    roster.release(learner.id());
+                  }
+                });
+  }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Finds out that this replica was removed from its group. One that runs meanwhile is closed by
+ * Ratis. One that is started again on a log in which its removal has begun takes no part in
+ * elections and hears of nobody, so it asks the leader.
+ */
+final class Removal {
+
+  private static final class Removed extends StoreFailedException {
+
+    private static final long serialVersionUID = 1L;
+
+    Removed(String howBack) {
+      super("this replica was removed from its group. To bring it back, " + howBack, null);
+    }
+  }
+
+  private final GroupServer server;
+  private final boolean isFirst;
+  private final BooleanSupplier remembers;
+  private final Supplier<Set<String>> others;
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+  private final Consumer<Throwable> failed;
+
+  /**
+   * @param isFirst whether it is the first group of its node
+   * @param remembers whether this replica was a member: one that joins is unknown at first
+   * @param others names of the other members
+   * @param peers asks one of them
+   * @param failed told when this replica must stop
+   */
+  Removal(
+      GroupServer server,
+      boolean isFirst,
+      BooleanSupplier remembers,
+      Supplier<Set<String>> others,
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
+      Consumer<Throwable> failed) {
+    this.server = server;
+    this.isFirst = isFirst;
+    this.remembers = remembers;
+    this.others = others;
+    this.peers = peers;
+    this.failed = failed;
+  }
+
+  /** Looks now and then, until the timer is closed. */
+  void begin(Scheduler scheduler) {
+    scheduler.every(TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), this::look);
+  }
+
+  private void look() {
+    if (server.leader().isPresent()
+        || server.voters().current().contains(server.self())
+        || !remembers.getAsBoolean()) {
+      return;
+    }
+    for (String peer : others.get()) {
+      CompletableFuture<Void> unused =
+          peers
+              .apply(peer, new PeerRequest.AskMembers())
+              .thenAccept(
+                  answer -> {
+                    if (answer instanceof PeerAnswer.Members told && isLeaderWithoutSelf(told)) {
+                      failed.accept(removed(isFirst));
+                    }
+                  })
+              .exceptionally(e -> null); // it is asked again
+    }
+  }
+
+  private boolean isLeaderWithoutSelf(PeerAnswer.Members told) {
+    GroupMember asked = told.members().get(told.self());
+    return asked != null && asked.leads() && !told.members().containsKey(server.self());
+  }
+
+  /** Tells the owner how the replica comes back. */
+  static StoreFailedException removed(boolean isFirst) {
+    return new Removed(
+        isFirst
+            ? "move its data directory away and start it with join(\"host:port\"), the address of a"
+                + " member"
+            : "delete it here with groups().remove(name, true), and call groups().join(name)");
+  }
+
+  /** Whether a replica has failed because it was removed. */
+  static boolean is(Throwable failure) {
+    return failure instanceof Removed;
+  }
+}

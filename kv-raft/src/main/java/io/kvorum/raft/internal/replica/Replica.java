@@ -1,0 +1,582 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.LogDigests;
+import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.backup.BackupSource;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.blob.BlobReplicator;
+import io.kvorum.raft.internal.blob.BlobSource;
+import io.kvorum.raft.internal.client.GroupBackend;
+import io.kvorum.raft.internal.client.GroupOutcomes;
+import io.kvorum.raft.internal.client.GroupReads;
+import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.client.LargeReads;
+import io.kvorum.raft.internal.client.NodeKv;
+import io.kvorum.raft.internal.client.Relocation;
+import io.kvorum.raft.internal.client.StoreLeases;
+import io.kvorum.raft.internal.client.Transactions;
+import io.kvorum.raft.internal.health.Callbacks;
+import io.kvorum.raft.internal.health.CaughtUp;
+import io.kvorum.raft.internal.health.DiskUse;
+import io.kvorum.raft.internal.health.Health;
+import io.kvorum.raft.internal.health.Observation;
+import io.kvorum.raft.internal.health.Statistics;
+import io.kvorum.raft.internal.maintenance.Maintenance;
+import io.kvorum.raft.internal.member.AddressLookup;
+import io.kvorum.raft.internal.member.EligibilityCheck;
+import io.kvorum.raft.internal.member.Handshake;
+import io.kvorum.raft.internal.member.Identities;
+import io.kvorum.raft.internal.member.VotingEligibility;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.ratis.GroupLevel;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.read.ForkCheck;
+import io.kvorum.raft.internal.read.ReadIndexes;
+import io.kvorum.raft.internal.read.ReadTimestamps;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.submit.LeaderRoute;
+import io.kvorum.raft.internal.submit.ReserveGate;
+import io.kvorum.raft.internal.submit.Submitter;
+import io.kvorum.raft.internal.tool.RemoteCalls;
+import io.kvorum.raft.internal.txn.StoreId;
+import io.kvorum.raft.internal.watch.Watches;
+import io.kvorum.raft.observe.NodeListener;
+import io.kvorum.raft.observe.NodeStatistics;
+import io.kvorum.store.MemoryBudget;
+import io.kvorum.store.rocks.StoreFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One replica of one group, with everything that works on its state. */
+public final class Replica {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+  private static final Duration HAND_OVER = Duration.ofSeconds(1);
+  private static final Duration LEVEL_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration SESSIONS_PATIENCE = Duration.ofMillis(300);
+
+  private final ReplicaState state;
+  private final GroupServer server;
+  private final Submitter submitter;
+  private final ReadIndexes reads;
+  private final ReadTimestamps readTimestamps;
+  private final Watches watches;
+  private final Leadership leadership;
+  private final ReplicaDisk disk;
+  private final Membership membership;
+  private final GroupLevel level;
+  private final BlobSource partSource;
+  private final GroupBlobs parts;
+  private final LargeReads largeReads;
+  private final GroupWrites writes;
+  private final NodeKv kv;
+  private final WriteBarrier pauses;
+  private final Maintenance maintenance;
+  private final VotingEligibility eligibility;
+  private final EligibilityCheck eligibilityCheck;
+  private final Removal removal;
+  private final AddressLookup lookup;
+  private final PeerService service;
+  private final Backups backups;
+  private final RemoteCalls remoteCalls;
+  private final PeerLinks links;
+  private final Scheduler scheduler;
+  private final Host host;
+  private final CaughtUp caughtUp;
+  private final Health health;
+  private final Statistics statistics;
+  private final @Nullable Callbacks callbacks;
+
+  /**
+   * Connects a replica's state to its group.
+   *
+   * @param seat where the group's Raft server runs already
+   */
+  public Replica(Host host, ReplicaState state, GroupSeat seat) {
+    NodeSettings settings = host.settings();
+    Serving serving = state.serving();
+    this.state = state;
+    this.scheduler = host.scheduler();
+    this.host = host;
+    this.server = seat.server();
+    this.links = seat.links();
+    this.submitter =
+        new Submitter(
+            settings.route().apply(LeaderRoute.of(server, links)),
+            scheduler,
+            new ReserveGate(host.reserve(), StoreFiles.of(state.store())::bytesOf),
+            settings.maxRequests(),
+            settings.maxBytes(),
+            settings.maxCommandBytes(),
+            settings.sessionTimeToLive(),
+            state.observation().times()::applied);
+    Handshake handshake =
+        new Handshake(
+            host.directory().identity(),
+            host.directory().incarnations(),
+            seat.eligibility(),
+            server::term,
+            seat.members()::addresses,
+            seat.port()::follow,
+            state.clock());
+    this.reads = new ReadIndexes(server, links, scheduler, handshake::knownTerm);
+    this.readTimestamps =
+        new ReadTimestamps(
+            reads, state.applied(), new ForkCheck(state.store()), scheduler, serving::refusal);
+    this.watches =
+        new Watches(host.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
+    this.leadership = new Leadership(server, links, reads);
+    this.disk = ReplicaDisk.of(host, state, seat, submitter, leadership);
+    this.membership =
+        new Membership(
+            server,
+            seat.members(),
+            seat.roster(),
+            links,
+            leadership,
+            () -> FeatureLevel.of(state.store()),
+            this::ask,
+            scheduler);
+    this.level =
+        new GroupLevel(
+            () -> FeatureLevel.of(state.store()),
+            membership::others,
+            links::ask,
+            this::raiseLevel,
+            scheduler);
+    this.partSource = new BlobSource(host.blobs(), true, membership::others, links::ask);
+    this.parts = new GroupBlobs(host, state, readTimestamps, partSource, membership::others);
+    this.largeReads = new LargeReads(state.store(), partSource, host.blobs().readers());
+    this.writes = writes(host);
+    this.kv = kv(host);
+    this.pauses =
+        new WriteBarrier(server, links, submitter, state.store(), state.applied(), scheduler);
+    this.maintenance =
+        new Maintenance(
+            server,
+            links,
+            state.store(),
+            state.clock(),
+            settings.retention(),
+            state.events()::broken);
+    Identities identities = seat.identities();
+    seat.port().connect(server.group(), handshake, identities);
+    if (settings.isFirst()) {
+      new SplitBrain(server, state, host.directory().identity(), settings.bootstrap())
+          .watch(seat.port().calls());
+    }
+    this.eligibility = seat.eligibility();
+    this.eligibilityCheck =
+        new EligibilityCheck(
+            host.id(),
+            settings.self().address(),
+            host.directory().identity().members(),
+            host.directory().identity(),
+            host.directory().incarnations(),
+            seat.eligibility(),
+            links::ask,
+            new NewEntry(
+                server,
+                submitter,
+                state.applied(),
+                membership,
+                settings.join().isEmpty() ? null : settings.self().address()),
+            state.clock(),
+            state.events()::broken,
+            settings.electionMax());
+    this.removal =
+        new Removal(
+            server,
+            settings.isFirst(),
+            host.directory().identity()::remembers,
+            membership::others,
+            links::ask,
+            state.events()::broken);
+    this.lookup =
+        new AddressLookup(host.id(), settings.addresses(), membership::others, seat.port()::follow);
+    this.caughtUp =
+        new CaughtUp(
+            server,
+            state.applied(),
+            readTimestamps,
+            eligibility::isComplete,
+            parts,
+            () -> Absence.of(server.voters(), links.unreachable()));
+    this.health = new Health(server, caughtUp, host.reserve(), disk.fitness(), serving);
+    BackupSource backupSource =
+        new BackupSource(
+            state.machine(),
+            server.log(),
+            state.store(),
+            state.applied()::last,
+            () -> health.ready().isYes(),
+            serving::isClosing,
+            partSource,
+            host.blobs().readers());
+    this.backups = new Backups(host.id(), backupSource);
+    this.remoteCalls =
+        new RemoteCalls(
+            kv,
+            state.store(),
+            backupSource,
+            new Relocation(largeReads, writes, host.threads().users()),
+            new ReplicaReport(host, state, server, membership, health)::lines,
+            host.threads().users(),
+            scheduler);
+    this.service =
+        new PeerService(
+            server,
+            submitter,
+            reads,
+            leadership,
+            membership,
+            handshake,
+            identities,
+            state.machine().digests(),
+            remoteCalls,
+            pauses,
+            host.blobs(),
+            parts,
+            health);
+    this.statistics = statistics(host);
+    NodeListener listener = settings.listener();
+    this.callbacks =
+        listener == null
+            ? null
+            : new Callbacks(host.id(), listener, server::leader, host.reserve(), serving::failure);
+  }
+
+  private Statistics statistics(Host host) {
+    Path log = host.directory().log(host.settings());
+    return new Statistics(
+        host.settings().cluster(),
+        server,
+        state.applied(),
+        submitter,
+        watches,
+        state.observation().counts(),
+        () ->
+            new NodeStatistics.Memory(
+                MemoryBudget.of(host.settings().storeOptions()),
+                state.store().memoryBytes(),
+                host.memory().store(),
+                host.privateStore().memoryBytes(),
+                host.memory().local()),
+        new DiskUse(
+            log,
+            log.resolveSibling("sm"),
+            host.directory().parts(),
+            () -> state.store().fileBytes(),
+            host.reserve()),
+        host.settings().transport()::expires);
+  }
+
+  private GroupWrites writes(Host host) {
+    return new GroupWrites(
+        submitter,
+        level,
+        () -> Math.max(LogTime.ofMillis(state.clock().millis()), state.applied().lastCommitTs()),
+        host.settings().storeOptions().maxValueBytes(),
+        host.settings().uploadTimeToLive(),
+        state.serving(),
+        new BlobReplicator(host.id(), host.blobs(), server::voters, this::ask, links::unreachable));
+  }
+
+  private NodeKv kv(Host host) {
+    Serving serving = state.serving();
+    CallThreads threads = host.threads();
+    Observation observation = state.observation();
+    GroupBackend backend =
+        new GroupBackend(
+            state.store(),
+            writes,
+            server,
+            state.applied(),
+            readTimestamps,
+            serving,
+            new StoreId(server.group(), host.directory().identity()::history));
+    return new NodeKv(
+        new GroupReads(
+            call -> state.store(),
+            largeReads,
+            readTimestamps,
+            threads,
+            serving,
+            observation.times()),
+        writes,
+        new Transactions(backend, threads, observation.counts()),
+        new GroupOutcomes(call -> state.store(), submitter, readTimestamps, threads, serving),
+        new StoreLeases(host.id(), serving, observation.lostLeases(), writes),
+        watches,
+        threads,
+        observation.times(),
+        host.settings().requestTimeout());
+  }
+
+  /**
+   * Begins what the replica does by itself, and answers others; once.
+   *
+   * @param whenFailed run once after a failure, from before or later
+   */
+  public void start(Runnable whenFailed) {
+    state
+        .events()
+        .watchLeases(
+            lease -> {
+              if (server.isReadyLeader()) {
+                state.observation().lostLeases().expired(server.self(), lease);
+              }
+            });
+    state
+        .events()
+        .connect(
+            service,
+            () -> {
+              whenFailed.run();
+              wakeListener();
+            },
+            this::wakeListener);
+    if (callbacks != null) {
+      callbacks.start();
+    }
+    caughtUp.start(scheduler);
+    lookup.start();
+    eligibilityCheck.start();
+    LogDigests digests = state.machine().digests();
+    new LogComparison(
+            digests::newest, digests::of, membership::others, links::ask, state.events()::broken)
+        .begin(scheduler);
+    removal.begin(scheduler);
+    maintenance.start();
+    disk.fitness().start(scheduler);
+    disk.files().start(scheduler);
+    host.keeper().add(host.settings().cluster(), parts);
+    level.start();
+    new FailureDetector(server, links, scheduler).start();
+  }
+
+  /* Any replica, this one included. */
+  private CompletableFuture<PeerAnswer> ask(String replica, PeerRequest request) {
+    if (replica.equals(server.self())) {
+      if (request instanceof PeerRequest.HoldsBlobs holds) {
+        return parts.answer(holds);
+      } else if (request instanceof PeerRequest.AskCondition) {
+        return CompletableFuture.completedFuture(health.condition());
+      }
+    }
+    return links.ask(replica, request);
+  }
+
+  private CompletableFuture<?> raiseLevel(int to) {
+    Request raise =
+        to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)
+            ? new Request.BeginHistory(UUID.randomUUID(), 0)
+            : new Request.RaiseLevel(to);
+    return server.isReadyLeader()
+        ? submitter.submit(Commands.of(raise), Deadline.after(LEVEL_TIMEOUT))
+        : CompletableFuture.completedFuture(null);
+  }
+
+  /** Has the listener hear of further groups of the node that have failed, by name. */
+  public void watchOver(Supplier<? extends Map<String, Throwable>> failures) {
+    if (callbacks != null) {
+      callbacks.watchOver(failures);
+    }
+  }
+
+  private void wakeListener() {
+    if (callbacks != null) {
+      callbacks.wake();
+    }
+  }
+
+  // ---- its parts -----------------------------------------------------------------------------
+
+  /** The replicated store. */
+  public NodeKv kv() {
+    return kv;
+  }
+
+  /** The way of its writes into the log. */
+  public GroupWrites writes() {
+    return writes;
+  }
+
+  /**
+   * Has the log let time pass, or end a transaction of several groups. That is taken whatever else
+   * is under way, and may be carried out twice.
+   */
+  public CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
+    return submitter.urgent(Commands.of(request), deadline);
+  }
+
+  /** Holds up the writes of the group for moments. */
+  public WriteBarrier pauses() {
+    return pauses;
+  }
+
+  /** The id of the leader that this replica knows; empty while it knows none. */
+  public Optional<String> leader() {
+    return state.serving().isClosing() ? Optional.empty() : server.leader();
+  }
+
+  /** Waits until the group has a leader that a majority follows, and returns its id. */
+  public String awaitLeader(Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
+    while (true) {
+      state.serving().check();
+      // What a linearizable read needs is just that; who leads may be known a little later.
+      long unused =
+          Waiting.until(
+              deadline,
+              readTimestamps.find(ReadOptions.linearizable(), deadline),
+              UnavailableException::new);
+      caughtUp.confirm();
+      Optional<String> leader = leader();
+      if (leader.isPresent()) {
+        return leader.get();
+      }
+    }
+  }
+
+  /**
+   * Whether it still gets the data that the group had without it, because it joins or has lost its
+   * directory. Only the others can answer for the group until then.
+   */
+  public boolean getsData() {
+    boolean joins = !host.settings().join().isEmpty() && !host.directory().identity().remembers();
+    return (joins || eligibility.isLearning()) && !server.isElected();
+  }
+
+  /** Whether it has never taken part, and does not ask to be taken in. */
+  public boolean waitsToBeAdded() {
+    return host.settings().join().isEmpty() && !host.directory().identity().remembers();
+  }
+
+  /** Whether the members have removed this replica. */
+  public boolean isRemoved() {
+    return state.serving().failure().filter(Removal::is).isPresent();
+  }
+
+  public ReplicaState state() {
+    return state;
+  }
+
+  public GroupServer server() {
+    return server;
+  }
+
+  public ReadTimestamps readTimestamps() {
+    return readTimestamps;
+  }
+
+  public Leadership leadership() {
+    return leadership;
+  }
+
+  public Membership membership() {
+    return membership;
+  }
+
+  public Backups backups() {
+    return backups;
+  }
+
+  public Watches watches() {
+    return watches;
+  }
+
+  public CaughtUp caughtUp() {
+    return caughtUp;
+  }
+
+  public Health health() {
+    return health;
+  }
+
+  public Statistics statistics() {
+    return statistics;
+  }
+
+  /** Whether the calling thread runs code of a user for this group. */
+  public boolean isOwn() {
+    return watches.isOwn() || (callbacks != null && callbacks.isOwn());
+  }
+
+  // ---- its end, in this order ----------------------------------------------------------------
+
+  /**
+   * Ends the sessions of its writes, and then hands leadership over. Both are bounded, and left out
+   * when they are of no use. Here the entry that ends the sessions is the nearest; without a leader
+   * they just expire.
+   */
+  public void leave() {
+    Serving serving = state.serving();
+    if (callbacks != null) {
+      callbacks.close(); // its owner knows what happens now
+    }
+    if (serving.failure().isPresent()) {
+      return;
+    }
+    if (server.leader().isPresent()) {
+      submitter.sessions().close(serving::refusal, SESSIONS_PATIENCE);
+    }
+    if (membership.addresses().size() == 1 || !server.isReadyLeader()) {
+      return;
+    }
+    try {
+      Deadline deadline = Deadline.after(HAND_OVER);
+      Void unused =
+          Waiting.until(deadline, leadership.handOver(deadline), UnavailableException::new);
+    } catch (KvException e) {
+      // Then the others elect one when they miss this one.
+      LOG.info(
+          "{}: leadership was not handed over before closing: {}", server.self(), e.getMessage());
+    }
+  }
+
+  /** Refuses new calls, and settles those under way. */
+  public void settle() {
+    Supplier<KvException> reason = state.serving()::refusal;
+    submitter.stop(reason);
+    reads.stop(reason);
+    watches.stop(reason);
+    state.applied().stop(reason);
+  }
+
+  /** Ends the threads that write by themselves. */
+  public void endThreads() {
+    host.keeper().remove(host.settings().cluster());
+    lookup.close();
+    eligibilityCheck.close();
+    maintenance.close();
+    disk.files().close();
+    remoteCalls.close();
+  }
+}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.disk.FileUpkeep;
+import io.kvorum.raft.internal.disk.Fitness;
+import io.kvorum.raft.internal.disk.StoreRepair;
+import io.kvorum.raft.internal.member.VotingEligibility;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.submit.Submitter;
+import io.kvorum.raft.internal.tool.RemoteReplica;
+import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StoreFiles;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Connects the care for a replica's disk with its group. */
+record ReplicaDisk(Fitness fitness, FileUpkeep files) {
+
+  private static final Duration ENTRY_TIMEOUT = Duration.ofSeconds(10);
+
+  static ReplicaDisk of(
+      Host host, ReplicaState state, GroupSeat seat, Submitter submitter, Leadership leadership) {
+    GroupServer server = seat.server();
+    StoreOptions options = host.settings().storeOptions().withMemoryBudget(host.memory().store());
+    StoreRepair repair =
+        new StoreRepair(
+            state.store(),
+            state.machine().checkpointer(),
+            server,
+            host.reserve(),
+            host.directory().log(host.settings()).resolveSibling("repair"),
+            other -> RemoteReplica.checkpointOf(other, seat.links()),
+            directory -> RocksMvccStore.open(directory, options, host.cache()));
+    FileUpkeep files = new FileUpkeep(repair, host.scrubber(), () -> advance(state, submitter));
+    return new ReplicaDisk(
+        new Fitness(
+            new Peers(server, leadership, seat.eligibility()),
+            server.electionMaxMillis(),
+            host.reserve(),
+            files::damage,
+            List.of(() -> logWrite(state, server), () -> storeWrite(state))),
+        files);
+  }
+
+  private static long logWrite(ReplicaState state, GroupServer server) {
+    long next = server.fsyncedIndex() + 1;
+    boolean unsynced = server.isAlive() && next <= server.lastIndex(); // a closed log throws
+    return unsynced && !state.machine().holdsLogBack() ? next : ~next;
+  }
+
+  private static long storeWrite(ReplicaState state) {
+    long steps = StoreFiles.of(state.store()).writeSteps();
+    return steps % 2 != 0 ? steps : ~steps;
+  }
+
+  private static void advance(ReplicaState state, Submitter submitter) {
+    Deadline deadline = Deadline.after(ENTRY_TIMEOUT);
+    Object unused =
+        Waiting.until(
+            deadline,
+            submitter
+                .urgent(Commands.of(new Request.Clock(0)), deadline)
+                .thenCompose(reply -> state.applied().await(reply.position().index())),
+            UnavailableException::new);
+  }
+
+  private record Peers(GroupServer server, Leadership leadership, VotingEligibility eligibility)
+      implements Fitness.Group {
+    @Override
+    public String self() {
+      return server.self();
+    }
+
+    @Override
+    public Optional<String> leader() {
+      return server.leader();
+    }
+
+    @Override
+    public Voters voters() {
+      return server.voters();
+    }
+
+    @Override
+    public CompletableFuture<Map<String, PeerAnswer.Condition>> conditions() {
+      return leadership.conditions(server.others(), server.electionMinMillis());
+    }
+
+    @Override
+    public CompletableFuture<Void> handOverTo(Set<String> successors) {
+      return leadership.handOver(
+          successors, Deadline.after(Duration.ofMillis(server.electionMaxMillis())));
+    }
+
+    @Override
+    public void standBack(boolean back) {
+      eligibility.standBack(back);
+    }
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.MvccStore;
+import io.kvorum.fsm.ReplicaListener;
+import io.kvorum.fsm.interpret.ExpiredLease;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.health.Observation;
+import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerGrammar;
+import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.tls.PeerIdentity;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes what the state machine tells to where it belongs. It exists before the node does: until
+ * {@link #connect} other replicas are told that this one is starting.
+ */
+final class ReplicaEvents implements ReplicaListener {
+
+  private final MvccStore store;
+  private final AppliedWaiters waiters;
+  private final Serving serving;
+  private final Runnable discardLog;
+  private final Runnable noteHistory;
+  private final Observation observation;
+  private final boolean isFirst;
+  private volatile @Nullable PeerService service;
+  private volatile @Nullable Runnable onFailure;
+  private volatile @Nullable Runnable onLeader;
+  private volatile Runnable onRoutes = () -> {};
+  private volatile Consumer<ExpiredLease> onExpiry = lease -> {};
+
+  /**
+   * @param discardLog removes the entries of the Raft log, which is not open
+   * @param noteHistory run after entries were applied, before a read can see them
+   * @param isFirst whether it is the first group of its node
+   */
+  ReplicaEvents(
+      MvccStore store,
+      AppliedWaiters waiters,
+      Serving serving,
+      Runnable discardLog,
+      Runnable noteHistory,
+      Observation observation,
+      boolean isFirst) {
+    this.store = store;
+    this.waiters = waiters;
+    this.serving = serving;
+    this.discardLog = discardLog;
+    this.noteHistory = noteHistory;
+    this.observation = observation;
+    this.isFirst = isFirst;
+  }
+
+  /**
+   * Connects the node.
+   *
+   * @param whenFailed run once after a failure, from before or later
+   * @param whenLeaderChanged run whenever this replica has found a leader; must not block
+   */
+  void connect(PeerService peerService, Runnable whenFailed, Runnable whenLeaderChanged) {
+    onLeader = whenLeaderChanged;
+    service = peerService;
+    onFailure = whenFailed;
+    if (serving.failure().isPresent()) {
+      whenFailed.run();
+    }
+  }
+
+  @Override
+  public void applied(LogPosition position) {
+    noteHistory.run();
+    waiters.advance(position, store.lastCommitTs());
+  }
+
+  /* Every write of the group comes by its leader, also those of nodes that have no replica. */
+  @Override
+  public void proposed(Command command) {
+    if (!command.requests().stream().allMatch(ReplicaEvents::isOfLargeValue)) {
+      serving.seen();
+    }
+  }
+
+  private static boolean isOfLargeValue(Request request) {
+    return request instanceof Request.Once once
+        ? isOfLargeValue(once.request())
+        : request instanceof Request.UploadParts
+            || request instanceof Request.ReplaceUpload
+            || request instanceof Request.FinishUpload
+            || request instanceof Request.AbortUpload;
+  }
+
+  @Override
+  public void logFsynced(long nanos) {
+    observation.times().logFsynced(nanos);
+  }
+
+  @Override
+  public void leaderChanged() {
+    observation.counts().leaderFound();
+    Runnable action = onLeader;
+    if (action != null) {
+      action.run();
+    }
+  }
+
+  void watchRoutes(Runnable watcher) {
+    onRoutes = watcher;
+  }
+
+  @Override
+  public void routesChanged() {
+    onRoutes.run();
+  }
+
+  void watchLeases(Consumer<ExpiredLease> watcher) {
+    onExpiry = watcher;
+  }
+
+  @Override
+  public void leaseExpired(ExpiredLease lease) {
+    onExpiry.accept(lease);
+  }
+
+  @Override
+  public void logIsSuperseded() {
+    discardLog.run();
+  }
+
+  @Override
+  public void failed(Throwable first) {
+    broken(first);
+  }
+
+  /** Something of the node has failed; of several failures the first counts. */
+  void broken(Throwable first) {
+    boolean isFirst = serving.fail(first);
+    Runnable action = onFailure;
+    if (isFirst && action != null) {
+      action.run();
+    }
+  }
+
+  /** Nobody but the owner may end a node unnoticed. */
+  @Override
+  public void closed() {
+    if (service != null && !serving.isClosing() && serving.failure().isEmpty()) {
+      failed(Removal.removed(isFirst));
+    }
+  }
+
+  /** Answers another replica; see {@link PeerService#answer}. */
+  CompletableFuture<ByteString> answer(ByteString request, PeerIdentity sender) {
+    PeerService connected = service;
+    if (connected == null) {
+      return CompletableFuture.completedFuture(
+          PeerGrammar.encode(
+              new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting")));
+    }
+    return connected.answer(request, sender);
+  }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.internal.health.Health;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.observe.HealthAnswer;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+
+/** What a replica tells an operator of itself; it asks nobody. */
+record ReplicaReport(
+    Host host, ReplicaState state, GroupServer server, Membership membership, Health health) {
+
+  /** One line for each thing, by its name. */
+  Map<String, String> lines() {
+    Map<String, String> lines = new LinkedHashMap<>();
+    lines.put("replica", host.id());
+    lines.put("cluster", host.settings().cluster());
+    lines.put("ready", text(health.ready()));
+    lines.put("leader", server.leader().orElse("none"));
+    membership.addresses().forEach((id, address) -> lines.put("member." + id, address));
+    lines.put("applied", String.valueOf(state.applied().applied().index()));
+    lines.put("committed", String.valueOf(server.commitIndex()));
+    lines.put("durable", String.valueOf(state.store().durablePosition().index()));
+    long last = state.store().lastCommitTs();
+    lines.put(
+        "last_commit",
+        last == 0 ? "none" : Instant.ofEpochMilli(LogTime.millisOf(last)).toString());
+    lines.put("clock", Instant.ofEpochMilli(state.clock().millis()).toString());
+    lines.put("max_value_bytes", String.valueOf(host.settings().storeOptions().maxValueBytes()));
+    lines.put("feature_level", String.valueOf(FeatureLevel.of(state.store())));
+    lines.put("history", Objects.toString(host.directory().identity().history(), "none"));
+    lines.put("disk_low", String.valueOf(host.reserve().isLow()));
+    lines.put("failure", state.serving().failure().map(String::valueOf).orElse("none"));
+    return lines;
+  }
+
+  private static String text(HealthAnswer answer) {
+    return (answer.isYes() ? "yes: " : "no: ") + answer.reason();
+  }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.fsm.KvStateMachine;
+import io.kvorum.fsm.apply.ApplyLimits;
+import io.kvorum.raft.internal.clock.GroupClock;
+import io.kvorum.raft.internal.health.Observation;
+import io.kvorum.raft.internal.log.RaftLogTail;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.HostedGroup;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.node.Opened;
+import io.kvorum.raft.internal.node.ReplicaIdentity;
+import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.store.rocks.RocksMvccStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.statemachine.StateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * What a replica has applied, and what hears of it. It is there before the Raft server is, which
+ * applies the log to it.
+ *
+ * @param applied tells how far that is
+ * @param observation where what is measured and counted goes
+ */
+public record ReplicaState(
+    RocksMvccStore store,
+    KvStateMachine machine,
+    AppliedWaiters applied,
+    GroupClock clock,
+    ReplicaEvents events,
+    Serving serving,
+    Observation observation)
+    implements HostedGroup {
+
+  /**
+   * Opens the store, and checks the log. {@code opened} closes them again when a later step of the
+   * start fails.
+   */
+  public static ReplicaState open(Host host, Opened opened) throws IOException {
+    NodeSettings settings = host.settings();
+    RocksMvccStore store =
+        opened.add(
+            RocksMvccStore.open(
+                host.directory().store(),
+                settings.storeOptions().withMemoryBudget(host.memory().store()),
+                host.cache()));
+    ReplicaIdentity identity = host.directory().identity();
+    identity.noteHistory(store);
+    Path logDir = host.directory().log(settings);
+    RaftLogTail.Result log = RaftLogTail.check(logDir, settings.maxEntryBytes());
+    Serving serving = new Serving(host.id(), host.blobs().activity());
+    AppliedWaiters applied = new AppliedWaiters(store.appliedPosition(), store.lastCommitTs());
+    GroupClock clock = new GroupClock(host.id(), settings.epochMillis());
+    Observation observation = new Observation();
+    ReplicaEvents events =
+        new ReplicaEvents(
+            store,
+            applied,
+            serving,
+            () -> RaftLogTail.discard(logDir),
+            () -> {
+              if (identity.history() == null) {
+                identity.noteHistory(store);
+              }
+            },
+            observation,
+            settings.isFirst());
+    KvStateMachine machine =
+        opened.add(
+            new KvStateMachine(
+                store,
+                events,
+                ApplyLimits.defaults(),
+                log.range(),
+                settings.checkpoints(),
+                settings.tail(logDir),
+                clock::millis));
+    return new ReplicaState(store, machine, applied, clock, events, serving, observation);
+  }
+
+  /** Tells this watcher, and no earlier one, of each new catalog of routes. It must not block. */
+  public void watchRoutes(Runnable watcher) {
+    events.watchRoutes(watcher);
+  }
+
+  @Override
+  public StateMachine stateMachine() {
+    return machine;
+  }
+
+  @Override
+  public CompletableFuture<ByteString> answer(ByteString request, PeerIdentity sender) {
+    return events.answer(request, sender);
+  }
+
+  @Override
+  public void beforePart(String copy, long bytes, boolean last) {
+    machine.beforePart(copy, bytes, last);
+  }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/**
+ * One replica of one Raft group: its store and log, submission, reads, watches, upkeep, and its
+ * standing in the group. What groups share is in {@code io.kvorum.raft.internal.node}.
+ *
+ * <p>Internal: may change in any release.
+ */
+@NullMarked
+package io.kvorum.raft.internal.replica;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.rpc;
+
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.tls.Dialling;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
+import java.nio.channels.UnresolvedAddressException;
+import java.security.cert.CertificateException;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLHandshakeException;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.StatusException;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.netty.channel.ConnectTimeoutException;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection to one peer.
+ *
+ * <p>Thread-safe; never blocks on the network.
+ */
+final class PeerLink {
+
+  /*
+   * A stream that has failed stays failed, so the whole connection is replaced by a new one. After
+   * a failure no new connection is tried for a moment: a dead peer then costs a field read instead
+   * of a connection attempt a call.
+   */
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /* Nobody may have asked since, and the peer may be back. */
+  private static final long OLD_NEWS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final String peer;
+  private final String address;
+  private final String host;
+  private final Dialling dialling;
+  private final int longestMessage;
+  private final long timeoutMillis;
+  private final PeerRequest probe;
+  private final long silenceMillis;
+  private final Object lock = new Object();
+
+  // guarded by lock
+  private @Nullable Connection current;
+  private long retryAtNanos;
+  private @Nullable String trouble;
+  private @Nullable String end;
+
+  /**
+   * @param longestMessage of an answer, in bytes
+   * @param timeoutMillis after which a request that has no answer ends the connection
+   * @param probe a request that every living peer answers at once
+   * @param silenceMillis after which a probe without an answer ends the connection; a peer that
+   *     owes answers is probed after a quarter of it
+   */
+  PeerLink(
+      String peer,
+      String address,
+      Dialling dialling,
+      int longestMessage,
+      long timeoutMillis,
+      PeerRequest probe,
+      long silenceMillis) {
+    this.peer = peer;
+    this.address = address;
+    this.host = address.substring(0, address.lastIndexOf(':'));
+    this.dialling = dialling;
+    this.longestMessage = longestMessage;
+    this.timeoutMillis = timeoutMillis;
+    this.probe = probe;
+    this.silenceMillis = silenceMillis;
+  }
+
+  /* Compared by identity. */
+  private final class Connection {
+    final @Nullable SslContext tls = dialling.to(address);
+    final ManagedChannel channel = PeerLinks.dial(address, longestMessage, tls);
+    final PeerStream quick;
+    final PeerStream work;
+    private @Nullable PeerStream bulk; // guarded by this; version 0.1 does not know it
+    private @Nullable PeerStream leases; // guarded by this
+    final AtomicInteger owed = new AtomicInteger();
+    final AtomicBoolean probed = new AtomicBoolean();
+    volatile long heardNanos; // of an answer, or when the first one became due
+
+    Connection() {
+      // What the quick stream answers is taken by the network's own thread.
+      quick =
+          new PeerStream(
+              channel.newCall(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run)),
+              end -> failed(this, end));
+      work = open(PeerProtocol.WORK);
+    }
+
+    private PeerStream open(MethodDescriptor<Envelope, Envelope> method) {
+      return new PeerStream(channel.newCall(method, CallOptions.DEFAULT), end -> failed(this, end));
+    }
+
+    CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {
+      if (owed.getAndIncrement() == 0) {
+        heardNanos = Ticker.SYSTEM.nanos();
+      }
+      return streamFor(request).ask(encoded);
+    }
+
+    private PeerStream streamFor(PeerRequest request) {
+      MethodDescriptor<Envelope, Envelope> method = PeerProtocol.methodFor(request);
+      if (method == PeerProtocol.BULK) {
+        return bulk();
+      } else if (request instanceof PeerRequest.Submit submit
+          && Commands.isLease(submit.command())) {
+        return leases();
+      }
+      return method == PeerProtocol.QUICK ? quick : work;
+    }
+
+    private synchronized PeerStream bulk() {
+      bulk = bulk == null ? open(PeerProtocol.BULK) : bulk;
+      return bulk;
+    }
+
+    /* In a stream of their own, renewals do not wait behind thousands of forwarded writes. */
+    private synchronized PeerStream leases() {
+      leases = leases == null ? open(PeerProtocol.WORK) : leases;
+      return leases;
+    }
+
+    void answered() {
+      heardNanos = Ticker.SYSTEM.nanos();
+      owed.decrementAndGet();
+    }
+
+    boolean isSilent() {
+      return owed.get() > 0
+          && Ticker.SYSTEM.nanos() - heardNanos > TimeUnit.MILLISECONDS.toNanos(silenceMillis / 4);
+    }
+
+    void close(Throwable why) {
+      quick.end(why);
+      work.end(why);
+      synchronized (this) {
+        if (bulk != null) {
+          bulk.end(why);
+        }
+        if (leases != null) {
+          leases.end(why);
+        }
+      }
+      channel.shutdownNow(); // last: it ends them with a reason of its own
+    }
+  }
+
+  /**
+   * Asks the peer as a node of a history, if known, and a member of a group; null for the first.
+   */
+  CompletableFuture<PeerAnswer> ask(
+      @Nullable UUID history, @Nullable UUID group, PeerRequest request) {
+    Connection connection;
+    try {
+      connection = connection();
+    } catch (NeverSentException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    ByteString encoded =
+        group == null ? PeerGrammar.encode(request) : PeerGrammar.encode(group, request);
+    // A copy: a caller that gives up completes it, and the answer is still to be counted.
+    return ask(connection, request, HistoryPrefix.add(history, encoded), timeoutMillis).copy();
+  }
+
+  private CompletableFuture<PeerAnswer> ask(
+      Connection connection, PeerRequest request, ByteString encoded, long millis) {
+    return connection
+        .ask(request, encoded)
+        .orTimeout(millis, TimeUnit.MILLISECONDS)
+        .handle((answer, error) -> answer(connection, answer, error));
+  }
+
+  /**
+   * Looks whether the connection has died without a word, as it does when a host loses its power or
+   * something on the way forgets it. To be called every now and then.
+   */
+  void look() {
+    Connection connection;
+    synchronized (lock) {
+      connection = current;
+    }
+    if (connection != null && connection.isSilent() && !connection.probed.getAndSet(true)) {
+      CompletableFuture<PeerAnswer> unused =
+          ask(connection, probe, PeerGrammar.encode(probe), silenceMillis)
+              .whenComplete((answer, error) -> connection.probed.set(false));
+    }
+  }
+
+  /**
+   * Why the peer could not be reached when it was last asked; empty if it could, or if that was too
+   * long ago to tell.
+   */
+  Optional<String> trouble() {
+    synchronized (lock) {
+      return Ticker.SYSTEM.nanos() - retryAtNanos < OLD_NEWS_NANOS
+          ? Optional.ofNullable(trouble)
+          : Optional.empty();
+    }
+  }
+
+  /** Whether it is a connection to this address. */
+  boolean isTo(String other) {
+    return address.equals(other);
+  }
+
+  boolean isClosed() {
+    synchronized (lock) {
+      return end != null;
+    }
+  }
+
+  void close(String why) {
+    Connection last;
+    synchronized (lock) {
+      end = why;
+      last = current;
+      current = null;
+    }
+    if (last != null) {
+      last.close(new IOException(why));
+    }
+  }
+
+  private PeerAnswer answer(
+      Connection connection, @Nullable ByteString answer, @Nullable Throwable error) {
+    connection.answered();
+    if (error != null || answer == null) {
+      Throwable cause = error == null ? new IOException("no answer") : CompletionCause.of(error);
+      failed(connection, cause);
+      throw new CompletionException(
+          hadNoConnection(cause)
+              ? new NeverSentException(peer + " could not be reached: " + reason(cause), cause)
+              : cause); // a NeverSentException too, of a stream that had ended
+    }
+    synchronized (lock) {
+      if (answer.equals(HistoryPrefix.OTHER_HISTORY)) {
+        trouble = HistoryPrefix.TROUBLE;
+        retryAtNanos = Ticker.SYSTEM.nanos();
+        throw new CompletionException(
+            new NeverSentException(peer + " could not be reached: " + trouble, null));
+      }
+      trouble = null;
+    }
+    try {
+      return PeerGrammar.decodeAnswer(answer);
+    } catch (IOException e) {
+      throw new CompletionException(e);
+    }
+  }
+
+  private Connection connection() throws NeverSentException {
+    synchronized (lock) {
+      if (end != null) {
+        throw new NeverSentException(end, null);
+      }
+      if (current == null) {
+        if (trouble != null && Ticker.SYSTEM.nanos() - retryAtNanos < 0) {
+          throw new NeverSentException(peer + " could not be reached: " + trouble, null);
+        }
+        current = new Connection();
+      }
+      return current;
+    }
+  }
+
+  private void failed(Connection connection, Throwable cause) {
+    synchronized (lock) {
+      if (current != connection) {
+        return;
+      }
+      current = null;
+      retryAtNanos = Ticker.SYSTEM.nanos() + PAUSE_NANOS;
+      trouble = reason(cause);
+    }
+    dialling.ended(address, connection.tls != null, cause);
+    connection.close(cause);
+  }
+
+  private static boolean hadNoConnection(Throwable error) {
+    return find(error, ConnectException.class) != null
+        || find(error, NoRouteToHostException.class) != null
+        || find(error, UnresolvedAddressException.class) != null
+        || find(error, NotSslRecordException.class) != null
+        || find(error, SSLHandshakeException.class) != null;
+  }
+
+  /* For people, and the same for the same trouble. */
+  private String reason(Throwable error) {
+    CertificateException distrust = find(error, CertificateException.class);
+    if (distrust != null) {
+      return String.valueOf(distrust.getMessage());
+    } else if (find(error, UnresolvedAddressException.class) != null) {
+      return "unknown host " + host;
+    } else if (find(error, NoRouteToHostException.class) != null) {
+      return "no route to " + host;
+    } else if (find(error, ConnectTimeoutException.class) != null
+        || find(error, TimeoutException.class) != null) {
+      return "no answer";
+    } else if (find(error, ConnectException.class) != null) {
+      return "connection refused";
+    } else if (find(error, NotSslRecordException.class) != null) {
+      return "it does not speak TLS";
+    } else if (find(error, SSLHandshakeException.class) != null) {
+      return "it refuses the certificate of this replica, and its log says why";
+    } else if (find(error, StatusRuntimeException.class) != null
+        || find(error, StatusException.class) != null) {
+      return "connection lost";
+    }
+    return String.valueOf(error.getMessage());
+  }
+
+  private static <T extends Throwable> @Nullable T find(Throwable error, Class<T> kind) {
+    for (Throwable t = error; t != null; t = t.getCause()) {
+      if (kind.isInstance(t)) {
+        return kind.cast(t);
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.rpc;
+
+import io.kvorum.raft.internal.tls.Dialling;
+import java.time.Duration;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connections to the other replicas of a group, one to each, made when they are first used. The
+ * groups of a node share them.
+ */
+public final class PeerLinks implements AutoCloseable {
+
+  private static final int CONNECT_MILLIS = 3_000;
+  private static final long SILENCE_MILLIS = 4_000;
+  private static final Duration SHORT = Duration.ofSeconds(10);
+
+  private static final String CLOSING = "this replica is closing";
+
+  private final Map<String, PeerLink> links = new ConcurrentHashMap<>();
+  private final Map<String, PeerLink> shared; // by all groups of the node
+  private final @Nullable UUID group; // null: the first one of the node
+  private final boolean borrowed; // the connections
+  private volatile boolean closed;
+  private volatile Supplier<@Nullable UUID> history = () -> null;
+  private final String self;
+  private final Supplier<? extends Map<String, String>> members;
+  private final Dialling dialling;
+  private final int longestMessage;
+  private final Duration timeout;
+  private final long silenceMillis;
+
+  /**
+   * Connections that notice within {@value #SILENCE_MILLIS} ms, and a quarter of that, that one has
+   * died without a word.
+   *
+   * @param self this replica, which gets no connection
+   * @param members tells the address of each member that the group has taken in since, by name
+   * @param dialling how connections begin
+   * @param longestMessage of an answer, in bytes
+   * @param timeout after which a request that has no answer ends its connection
+   */
+  public PeerLinks(
+      String self,
+      RaftGroup group,
+      Supplier<? extends Map<String, String>> members,
+      Dialling dialling,
+      int longestMessage,
+      Duration timeout) {
+    this(self, group, members, dialling, longestMessage, timeout, SILENCE_MILLIS);
+  }
+
+  PeerLinks(
+      String self,
+      RaftGroup group,
+      Supplier<? extends Map<String, String>> members,
+      Dialling dialling,
+      int longestMessage,
+      Duration timeout,
+      long silenceMillis) {
+    this(
+        self,
+        null,
+        false,
+        new ConcurrentHashMap<>(),
+        members,
+        dialling,
+        longestMessage,
+        timeout,
+        silenceMillis);
+    for (RaftPeer peer : group.getPeers()) {
+      String id = peer.getId().toString();
+      if (!id.equals(self)) {
+        links.put(id, link(id, peer.getAddress()));
+      }
+    }
+  }
+
+  private PeerLinks(
+      String self,
+      @Nullable UUID group,
+      boolean borrowed,
+      Map<String, PeerLink> shared,
+      Supplier<? extends Map<String, String>> members,
+      Dialling dialling,
+      int longestMessage,
+      Duration timeout,
+      long silenceMillis) {
+    this.self = self;
+    this.group = group;
+    this.borrowed = borrowed;
+    this.shared = shared;
+    this.members = members;
+    this.dialling = dialling;
+    this.longestMessage = longestMessage;
+    this.timeout = timeout;
+    this.silenceMillis = silenceMillis;
+  }
+
+  /** A connection to one replica of which nothing but the address is known; it is the name, too. */
+  public static PeerLinks to(String address, Dialling dialling, int longestMessage) {
+    return to(address, dialling, longestMessage, SHORT);
+  }
+
+  /** The same, with the time after which a request has no answer. */
+  public static PeerLinks to(
+      String address, Dialling dialling, int longestMessage, Duration timeout) {
+    return to(address, null, dialling, longestMessage, timeout);
+  }
+
+  /** The same for any group of that node; null: its first one. */
+  public static PeerLinks to(
+      String address,
+      @Nullable UUID group,
+      Dialling dialling,
+      int longestMessage,
+      Duration timeout) {
+    return new PeerLinks(
+        "",
+        group,
+        false,
+        new ConcurrentHashMap<>(),
+        () -> Map.of(address, address),
+        dialling,
+        longestMessage,
+        timeout,
+        SILENCE_MILLIS);
+  }
+
+  /** The same connections for another group of this node. Closing the result leaves them open. */
+  public PeerLinks inGroup(UUID other, Supplier<? extends Map<String, String>> itsMembers) {
+    PeerLinks ofGroup =
+        new PeerLinks(
+            self,
+            other,
+            true,
+            shared,
+            itsMembers,
+            dialling,
+            longestMessage,
+            timeout,
+            silenceMillis);
+    ofGroup.speakFor(history);
+    return ofGroup;
+  }
+
+  /** Has each request carry the history of this node's first group, once there is one. */
+  public void speakFor(Supplier<@Nullable UUID> ofNode) {
+    history = ofNode;
+  }
+
+  /** One that is secured as these are, to a replica of this group that is no member yet. */
+  public PeerLinks beyond(String address) {
+    return to(address, group, dialling, longestMessage, SHORT);
+  }
+
+  private PeerLink link(String peer, String address) {
+    PeerLink[] link = new PeerLink[1];
+    var unused =
+        shared.compute(
+            peer,
+            (id, old) ->
+                link[0] =
+                    old != null && old.isTo(address)
+                        ? old
+                        : new PeerLink(
+                            peer,
+                            address,
+                            dialling,
+                            longestMessage,
+                            timeout.toMillis(),
+                            new PeerRequest.TermProbe(self),
+                            silenceMillis));
+    return link[0];
+  }
+
+  /**
+   * A connection to a replica; it is made when it is first used.
+   *
+   * @param longestMessage of an answer, in bytes
+   * @param tls null for plain text
+   */
+  public static ManagedChannel dial(String address, int longestMessage, @Nullable SslContext tls) {
+    return Dialling.begin(NettyChannelBuilder.forTarget(HostNames.target(address)), tls)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+        .proxyDetector(target -> null) // no web proxy of the environment
+        .maxInboundMessageSize(longestMessage)
+        .build();
+  }
+
+  /**
+   * Asks a peer, by its name, or by its address before the group is known. The future fails with
+   * {@link NeverSentException} when the peer has certainly not seen the request, with another
+   * exception when it may have. It may stay open until the timeout of the connection, so the caller
+   * keeps a deadline.
+   */
+  public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
+    if (closed) { // also where there was no connection yet
+      return CompletableFuture.failedFuture(new NeverSentException(CLOSING, null));
+    }
+    PeerLink link = links.get(peer);
+    if (link != null && link.isClosed()) { // another group has found that the peer has moved
+      link = shared.get(peer);
+    } else if (link == null) {
+      String address = peer.indexOf(':') < 0 ? members.get().get(peer) : peer;
+      link = address == null ? null : links.computeIfAbsent(peer, id -> link(id, address));
+    }
+    if (link == null) {
+      return CompletableFuture.failedFuture(
+          new NeverSentException(peer + " is no other replica of this group", null));
+    }
+    return link.ask(history.get(), group, request);
+  }
+
+  /** The peers that could not be reached when they were last asked, each with the reason. */
+  public SortedMap<String, String> unreachable() {
+    SortedMap<String, String> result = new TreeMap<>();
+    links.forEach((peer, link) -> link.trouble().ifPresent(why -> result.put(peer, why)));
+    return result;
+  }
+
+  /**
+   * Looks for connections that have died, and for members that have another address now; to be
+   * called every now and then.
+   */
+  public void look() {
+    dialling.look();
+    members.get().forEach(this::follow);
+    // Also those that only groups without a replica on this node use.
+    Stream.concat(links.values().stream(), shared.values().stream())
+        .distinct()
+        .forEach(PeerLink::look);
+  }
+
+  private void follow(String peer, String address) {
+    PeerLink link = links.get(peer);
+    if (link != null && !link.isTo(address)) {
+      links.put(peer, link(peer, address));
+      link.close(peer + " has moved to " + address);
+    }
+  }
+
+  /** Fails what is under way, and what is asked from now on. */
+  @Override
+  public void close() {
+    closed = true;
+    if (borrowed) {
+      return;
+    }
+    shared.values().forEach(link -> link.close(CLOSING));
+  }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import java.util.concurrent.TimeUnit;
+
+/** Whether a node has something to do for users at the moment. Thread-safe. */
+public final class Activity {
+
+  private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private volatile boolean seen;
+
+  private boolean seenBefore; // guarded by this: in the last moment
+  private long begin = Ticker.SYSTEM.nanos(); // guarded by this: of this moment
+
+  /** Something is being done. Costs next to nothing, however often it is called. */
+  public void seen() {
+    if (!seen) {
+      seen = true;
+    }
+  }
+
+  /** Whether something was done in this moment or the one before. */
+  public synchronized boolean isBusy() {
+    long now = Ticker.SYSTEM.nanos();
+    if (now - begin > MOMENT_NANOS) {
+      seenBefore = seen;
+      seen = false;
+      begin = now;
+    }
+    return seenBefore || seen;
+  }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import io.kvorum.api.UnavailableException;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The threads of a node's asynchronous calls. A few read the store and never run code of a user.
+ * Others run nothing else, so user code that waits or is slow holds up no call of somebody else.
+ */
+public final class CallThreads implements UserCode {
+
+  private static final int READERS = 4;
+  private static final int FEW = 4;
+
+  /** How many threads user code can hold up before the dependents of other calls wait for it. */
+  public static final int MOST = 1_024;
+
+  private final String node;
+  private final Scheduler scheduler;
+  private final Set<Runnable> pauses = ConcurrentHashMap.newKeySet();
+  private final ExecutorService readers;
+  private final UserThreads users;
+  private volatile boolean ending;
+
+  /** Threads named after the node. */
+  public CallThreads(String node, Scheduler scheduler) {
+    this.node = node;
+    this.scheduler = scheduler;
+    this.readers = Threads.pool("kvorum-" + node + "-read", READERS);
+    this.users = new UserThreads("kvorum-" + node + "-callback", FEW, MOST, scheduler);
+  }
+
+  /** Where the library reads the store for an asynchronous call; never for code of a user. */
+  public Executor readers() {
+    return readers;
+  }
+
+  /** Where code of a user runs. */
+  public Executor users() {
+    return this::runForUser;
+  }
+
+  /** Completes when the time has passed, or the node closes. */
+  @Override
+  public CompletableFuture<@Nullable Void> pause(long nanos) {
+    CompletableFuture<@Nullable Void> pause = new CompletableFuture<>();
+    Runnable end = () -> pause.complete(null);
+    pauses.add(end);
+    if (ending || scheduler.after(nanos, end) == null) {
+      end.run();
+    }
+    return pause.whenComplete((ended, error) -> pauses.remove(end));
+  }
+
+  /** The future for the caller, whose dependents run on threads for user code. */
+  public <T extends @Nullable Object> CompletableFuture<T> handOver(CompletableFuture<T> answer) {
+    return AsyncCall.of(answer, this::runForUser);
+  }
+
+  /* After the node has closed there are no threads left, and few calls. */
+  private void runForUser(Runnable task) {
+    try {
+      users.execute(task);
+    } catch (RejectedExecutionException e) {
+      Threads.start("kvorum-closed-callback", task);
+    }
+  }
+
+  /**
+   * Runs code of a user that a call needs to go on.
+   *
+   * @return what it returns; UnavailableException if it has not begun before the deadline, because
+   *     all threads are held up, and then it never does
+   */
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> run(
+      Supplier<CompletableFuture<T>> code, Deadline deadline) {
+    CompletableFuture<@Nullable Void> turn = new CompletableFuture<>();
+    CompletableFuture<T> result = turn.thenCompose(begun -> code.get()); // before it completes
+    Future<?> late =
+        scheduler.after(
+            deadline.remainingNanos(),
+            () ->
+                turn.completeExceptionally(
+                    new UnavailableException(
+                        "callbacks of asynchronous calls that wait or are slow hold up all "
+                            + users.getPoolSize()
+                            + " threads for them; let them wait on threads of your own",
+                        null)));
+    try {
+      users.execute(
+          () -> {
+            if (late != null) {
+              late.cancel(false);
+            }
+            turn.complete(null);
+          });
+    } catch (RejectedExecutionException e) {
+      turn.completeExceptionally(Serving.closed(node));
+    }
+    return result;
+  }
+
+  /** Whether the calling thread runs code of a user. */
+  public boolean isOwn() {
+    return users.isOwn();
+  }
+
+  /**
+   * Ends the threads when what was handed to them has run.
+   *
+   * @return false if some still run when the time has passed
+   */
+  public boolean end(long seconds) throws InterruptedException {
+    ending = true; // before: a pause that begins now sees it, or is ended here
+    pauses.forEach(Runnable::run);
+    readers.shutdown();
+    users.shutdown();
+    return readers.awaitTermination(seconds, TimeUnit.SECONDS)
+        && users.awaitTermination(seconds, TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.store.ArgumentChecks;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The moment at which a call ends, whatever has become of it.
+ *
+ * @param timeoutNanos how long the call may take in all
+ */
+public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
+
+  private static final Duration SHORTEST = Duration.ofMillis(1);
+  private static final Duration LONGEST = Duration.ofHours(1);
+
+  /**
+   * The deadline of a call that begins now.
+   *
+   * @throws InvalidArgumentException if the timeout is not one of 1 ms to 1 hour
+   */
+  public static Deadline after(Duration timeout) {
+    return after(timeout, Ticker.SYSTEM);
+  }
+
+  static Deadline after(Duration timeout, Ticker ticker) {
+    checkTimeout(timeout, "timeout");
+    return ofNanos(timeout.toNanos(), ticker);
+  }
+
+  /** One that has passed. */
+  public static Deadline passed() {
+    return ofNanos(0, Ticker.SYSTEM);
+  }
+
+  private static Deadline ofNanos(long timeout, Ticker ticker) {
+    return new Deadline(ticker.nanos() + timeout, timeout, ticker);
+  }
+
+  /**
+   * That of a later step, from now on. What a call has opened lives longer than the call; each step
+   * of it may take as long as the call.
+   */
+  public Deadline anew() {
+    return ofNanos(timeoutNanos, ticker);
+  }
+
+  /** Refuses a timeout outside 1 ms to 1 hour. */
+  public static void checkTimeout(Duration timeout, String name) {
+    ArgumentChecks.notNull(timeout, name);
+    if (timeout.compareTo(SHORTEST) < 0 || timeout.compareTo(LONGEST) > 0) {
+      throw new InvalidArgumentException(
+          name + " is " + timeout + ", allowed are " + SHORTEST + " to " + LONGEST);
+    }
+  }
+
+  /** Nanoseconds left; 0 when it has passed. */
+  public long remainingNanos() {
+    return Math.max(0, nanoTime - ticker.nanos());
+  }
+
+  /** Milliseconds left, rounded up; 0 when it has passed. */
+  public long remainingMillis() {
+    return (remainingNanos() + 999_999) / 1_000_000;
+  }
+
+  /** Whether it has passed. */
+  public boolean hasPassed() {
+    return remainingNanos() == 0;
+  }
+
+  /** This one, or the moment that many milliseconds from now if that comes first. */
+  public Deadline atMost(long millis) {
+    long other = ticker.nanos() + TimeUnit.MILLISECONDS.toNanos(millis);
+    return other - nanoTime < 0 ? new Deadline(other, timeoutNanos, ticker) : this;
+  }
+}

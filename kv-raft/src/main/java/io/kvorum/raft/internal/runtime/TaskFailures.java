@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs the failures of background tasks, which have no caller to tell. A task that is repeated
+ * fails again and again, so each type of failure from one place is logged once a minute.
+ * Thread-safe.
+ */
+final class TaskFailures {
+
+  /** Of the threads that no scheduler owns. */
+  static final TaskFailures ALL = new TaskFailures(Ticker.SYSTEM);
+
+  private static final Logger LOG = LoggerFactory.getLogger(TaskFailures.class);
+  private static final Duration QUIET = Duration.ofMinutes(1);
+
+  private final Ticker ticker;
+
+  // guarded by this
+  private final Map<String, Deadline> quiet = new HashMap<>();
+
+  TaskFailures(Ticker ticker) {
+    this.ticker = ticker;
+  }
+
+  /** Logs a failure under the name of its node or thread. */
+  synchronized void report(String owner, Throwable failure) {
+    StackTraceElement[] trace = failure.getStackTrace();
+    String kind = owner + " " + failure.getClass() + (trace.length == 0 ? "" : " at " + trace[0]);
+    quiet.values().removeIf(Deadline::hasPassed);
+    if (quiet.putIfAbsent(kind, Deadline.after(QUIET, ticker)) == null) {
+      LOG.warn("{}: a background task has failed", owner, failure);
+    }
+  }
+}

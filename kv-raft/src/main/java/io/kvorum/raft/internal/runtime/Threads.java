@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Makes every thread of this module. All are daemons, and a task that throws is logged. Work that
+ * never blocks needs no thread: it belongs on the {@link Scheduler}.
+ */
+public final class Threads {
+
+  private static final long IDLE_SECONDS = 10;
+  private static final long YEAR_SECONDS = 365L * 24 * 3600;
+
+  private Threads() {}
+
+  /** A thread that is not started yet. */
+  public static Thread create(String name, Runnable task) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    thread.setUncaughtExceptionHandler((ended, failure) -> TaskFailures.ALL.report(name, failure));
+    return thread;
+  }
+
+  /** Runs a task in a new thread. */
+  public static void start(String name, Runnable task) {
+    create(name, task).start();
+  }
+
+  /** Up to so many threads for tasks that may block. Idle ones end. */
+  public static ExecutorService pool(String name, int threads) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            task -> create(name, task));
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  /**
+   * Runs work in a new thread, waits for its end, and returns or throws what it does. An interrupt
+   * of the calling thread does not reach the work; the flag is set afterwards. Threads that Ratis
+   * starts from there are daemons, too.
+   */
+  public static <T> T call(String name, Supplier<T> work) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    start(
+        name,
+        () -> {
+          try {
+            result.complete(work.get());
+          } catch (RuntimeException | Error e) {
+            failure.complete(e);
+          }
+        });
+    boolean unused = Waiting.untilDone(CompletableFuture.anyOf(result, failure), YEAR_SECONDS);
+    if (result.isDone()) {
+      return result.join();
+    }
+    Throwable thrown = failure.join();
+    thrown.setStackTrace(
+        Stream.of(thrown.getStackTrace(), new Throwable().getStackTrace())
+            .flatMap(Stream::of)
+            .toArray(StackTraceElement[]::new));
+    if (thrown instanceof Error error) {
+      throw error;
+    }
+    throw (RuntimeException) thrown;
+  }
+
+  /** Sleeps for up to so long; an interrupt ends the sleep and stays set. */
+  public static void park(long nanos) {
+    LockSupport.parkNanos(nanos);
+  }
+
+  /** Sleeps so long. */
+  public static void sleep(long millis) throws InterruptedException {
+    Thread.sleep(millis);
+  }
+}

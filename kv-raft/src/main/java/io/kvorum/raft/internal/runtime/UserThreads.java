@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/*
+ * Implementation notes. While tasks are queued a look is taken every few milliseconds. The pool is
+ * held up when its threads have taken less than one task each since the last look, although what was
+ * queued then is not all taken. Threads that compute are no reason for more of them, so only a
+ * bounded number may be runnable. That state is also the one of a thread in a native call that
+ * waits, so the bound is far above the number of processors.
+ *
+ * Idle threads take their tasks in turn, so a few tasks a second would keep hundreds of them. Those
+ * that are too many end as soon as nothing is queued.
+ *
+ * A pool of cached threads would start one for each task of a burst, a pool of a fixed size is dead
+ * as soon as each of its threads waits for a task that is still in the queue.
+ */
+
+/**
+ * The threads on which code of users runs: what hangs on the futures of asynchronous calls, the
+ * bodies of asynchronous transactions, the subscribers of watches. A few serve all of it while it
+ * is quick. When it waits or is slow, more are started, up to a bound; they end when they are idle.
+ */
+public final class UserThreads extends ThreadPoolExecutor {
+
+  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final int MOST_RUNNABLE = 64;
+  private static final int IDLE_SECONDS = 10;
+
+  private final int few;
+  private final int most;
+  private final Scheduler scheduler;
+  private final Set<Thread> threads;
+  private final AtomicBoolean watched = new AtomicBoolean();
+
+  /**
+   * @param name what the threads are called, with a number behind it
+   * @param few how many there are while none is held up
+   * @param most how many there are at most
+   */
+  public UserThreads(String name, int few, int most, Scheduler scheduler) {
+    this(name, few, most, scheduler, ConcurrentHashMap.newKeySet());
+  }
+
+  private UserThreads(String name, int few, int most, Scheduler scheduler, Set<Thread> threads) {
+    super(
+        few,
+        most,
+        IDLE_SECONDS,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        new NamedThreads(name, threads));
+    this.few = few;
+    this.most = most;
+    this.scheduler = scheduler;
+    this.threads = threads;
+  }
+
+  /** Whether this is called by one of them. */
+  public boolean isOwn() {
+    return threads.contains(Thread.currentThread());
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    super.execute(task);
+    if (!watched.get() && !getQueue().isEmpty()) {
+      watch();
+    }
+  }
+
+  private void watch() {
+    if (watched.compareAndSet(false, true)) {
+      lookAfter(getTaskCount());
+    }
+  }
+
+  /**
+   * @param submitted all tasks up to now
+   */
+  private void lookAfter(long submitted) {
+    long taken = submitted - getQueue().size();
+    scheduler.later(LOOK_NANOS, () -> look(submitted, taken));
+  }
+
+  private void look(long submittedBefore, long takenBefore) {
+    if (getQueue().isEmpty()) {
+      shrink();
+      watched.set(false);
+      if (!getQueue().isEmpty()) {
+        watch();
+      }
+      return;
+    }
+    long submitted = getTaskCount();
+    long taken = submitted - getQueue().size();
+    int size = getPoolSize();
+    if (taken < submittedBefore && taken - takenBefore < size && runnable() < MOST_RUNNABLE) {
+      grow(Math.min(most, size + Math.max(1, size / 2)));
+    }
+    lookAfter(submitted);
+  }
+
+  private long runnable() {
+    return threads.stream().filter(t -> t.getState() == Thread.State.RUNNABLE).count();
+  }
+
+  /* Raising the core starts threads for what is queued; lowering it again lets idle ones end. */
+  private void grow(int size) {
+    try {
+      setMaximumPoolSize(most);
+      setCorePoolSize(size);
+    } catch (OutOfMemoryError e) {
+      // The process may have no more threads. Those that are there go on.
+    } finally {
+      setCorePoolSize(few);
+    }
+  }
+
+  /* Idle threads above the maximum end; grow() raises it again. */
+  private void shrink() {
+    int enough = Math.max(few, 2 * getActiveCount());
+    if (getPoolSize() > enough) {
+      setMaximumPoolSize(enough);
+    }
+  }
+
+  private record NamedThreads(String name, Set<Thread> threads) implements ThreadFactory {
+
+    @Override
+    public Thread newThread(Runnable work) {
+      Thread thread =
+          Threads.create(
+              name,
+              () -> {
+                threads.add(Thread.currentThread());
+                try {
+                  work.run();
+                } finally {
+                  threads.remove(Thread.currentThread());
+                }
+              });
+      return thread;
+    }
+  }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.shard;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.remote.GroupClient;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Spreads the leaders of the groups over the nodes, and the keys over the groups. A key weighs what
+ * it has of all bytes, and what it had of the latest writes. One thread, which waits.
+ */
+final class Balancing {
+
+  /** What two groups may differ by, of the part that each should have. */
+  private static final double TOLERANCE = 0.2;
+
+  /** So few writes in a second are no load for which keys should move. */
+  private static final double QUIET = 100;
+
+  private final GroupClient first;
+  private final Shards shards;
+  private final MigrationScheduler migrations;
+  private final Deadline deadline;
+  private final RecentWrites writes = new RecentWrites();
+  private long allBytes;
+  private double allWrites;
+
+  /**
+   * @param first the first group of the nodes: it has leaders to spread, and no keys
+   */
+  Balancing(GroupClient first, Shards shards, MigrationScheduler migrations, Deadline deadline) {
+    this.first = first;
+    this.shards = shards;
+    this.migrations = migrations;
+    this.deadline = deadline;
+  }
+
+  /**
+   * Does what can be done.
+   *
+   * @throws UnavailableException if that is not all; it says what is missing
+   */
+  void run() {
+    LeaderBalancer leaders = new LeaderBalancer(deadline);
+    leaders.add("the first group", first::members, first::lead);
+    for (Shard shard : shards.all()) {
+      GroupClient group = shard.access();
+      leaders.add("group " + shard.name(), group::members, group::lead);
+    }
+    List<String> problems = leaders.run();
+    try {
+      spreadKeys(shards.all().stream().filter(shard -> shard.leader().isPresent()).toList());
+    } catch (KvException e) {
+      problems.add(String.valueOf(e.getMessage()));
+    }
+    if (!problems.isEmpty()) {
+      throw new UnavailableException(
+          "not everything is balanced: " + String.join("; ", problems), null);
+    }
+  }
+
+  /** What a group has to bear. */
+  private static final class Load {
+    final Shard shard;
+    final long bytes;
+    double weight;
+
+    Load(Shard shard, long bytes) {
+      this.shard = shard;
+      this.bytes = bytes;
+    }
+  }
+
+  /** Some keys of a group, up to the end of a range. */
+  private record Tail(KeyRange keys, double weight) {}
+
+  private void spreadKeys(List<Shard> groups) {
+    groups.forEach(writes::add);
+    List<Load> loads = new ArrayList<>();
+    groups.forEach(shard -> loads.add(new Load(shard, bytes(shard))));
+    allBytes = loads.stream().mapToLong(load -> load.bytes).sum();
+    allWrites = groups.stream().mapToDouble(this::writes).sum();
+    loads.forEach(load -> load.weight = weight(load.bytes, writes(load.shard)));
+    double each = loads.stream().mapToDouble(load -> load.weight).sum() / loads.size();
+    Comparator<Load> byWeight = Comparator.comparingDouble(load -> load.weight);
+    for (int left = 2 * loads.size(); left > 0 && !loads.isEmpty(); left--) {
+      Load most = Collections.max(loads, byWeight);
+      Load least = Collections.min(loads, byWeight);
+      if (most.weight - least.weight <= TOLERANCE * each) {
+        return;
+      }
+      Tail moved = tail(most.shard, Math.min(most.weight - each, each - least.weight));
+      if (moved == null) {
+        loads.remove(most); // its keys can't be spread any further
+      } else {
+        migrations.move(moved.keys(), least.shard.name(), deadline);
+        most.weight -= moved.weight();
+        least.weight += moved.weight();
+      }
+    }
+  }
+
+  private double weight(long bytes, double written) {
+    return (allBytes == 0 ? 0 : (double) bytes / allBytes) + written / Math.max(allWrites, QUIET);
+  }
+
+  private double writes(Shard shard) {
+    return held(shard).stream().mapToDouble(writes::in).sum();
+  }
+
+  private long bytes(Shard shard) {
+    long bytes = 0;
+    for (KeyRange range : held(shard)) {
+      try (MvccCursor cursor = open(shard, range, false)) {
+        while (cursor.next()) {
+          bytes += length(cursor);
+          if (deadline.hasPassed()) {
+            throw new UnavailableException("not all keys could be read in time", null);
+          }
+        }
+      }
+    }
+    return bytes;
+  }
+
+  private List<KeyRange> held(Shard shard) {
+    return shards.table().parts(KeyRange.all()).stream()
+        .filter(part -> part.group().equals(shard.name()))
+        .map(RouteTable.Part::keys)
+        .toList();
+  }
+
+  private MvccCursor open(Shard shard, KeyRange keys, boolean reverse) {
+    long ts =
+        Waiting.until(
+            deadline,
+            shard.timestamps().find(keys, ReadOptions.linearizable(), deadline),
+            UnavailableException::new);
+    return shard.store().openCursor(keys, ts, reverse);
+  }
+
+  private static long length(MvccCursor cursor) {
+    return cursor.key().length + cursor.valueLength();
+  }
+
+  /* Of the last range that has one of about this weight. */
+  private @Nullable Tail tail(Shard shard, double wanted) {
+    List<KeyRange> ranges = new ArrayList<>(held(shard));
+    Collections.reverse(ranges);
+    for (KeyRange range : ranges) {
+      Tail tail = tail(shard, range, wanted);
+      if (tail != null) {
+        return tail;
+      }
+    }
+    return null;
+  }
+
+  /* A key that weighs so much that the other group would have too much then stays. */
+  private @Nullable Tail tail(Shard shard, KeyRange range, double wanted) {
+    Tail tail = null;
+    try (MvccCursor cursor = open(shard, range, true)) {
+      while (cursor.next()) {
+        byte[] key = cursor.key();
+        KeyRange upToNext = KeyRange.of(key, tail == null ? range.end() : tail.keys().start());
+        double before = tail == null ? 0 : tail.weight();
+        double more = weight(length(cursor), writes.in(upToNext));
+        if (before + more / 2 >= wanted) {
+          return tail;
+        }
+        tail = new Tail(KeyRange.of(key, range.end()), before + more);
+      }
+    }
+    return tail == null ? null : new Tail(range, tail.weight()); // nothing is left before it
+  }
+}

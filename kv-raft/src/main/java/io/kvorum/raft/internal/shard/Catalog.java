@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.shard;
+
+import io.kvorum.api.ConflictException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.WriteResults;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** The catalog of routes, which the first group of the nodes replicates. Thread-safe. */
+final class Catalog {
+
+  private final Replica first;
+  private final RouteCopy copy;
+  private final Executor threads;
+  private volatile @Nullable RouteTable known;
+
+  /**
+   * @param first this node's replica of its first group
+   * @param threads write the copy
+   */
+  Catalog(Replica first, RouteCopy copy, Executor threads) {
+    this.first = first;
+    this.copy = copy;
+    this.threads = threads;
+    this.known = copy.load().orElse(null);
+  }
+
+  /** The newest version that this node knows; empty while there is none. */
+  Optional<RouteTable> known() {
+    RouteTable table = known;
+    return table == null ? load() : Optional.of(table);
+  }
+
+  /** Takes over what this node's replica of the first group holds. */
+  Optional<RouteTable> load() {
+    Optional<StateReads.Routes> stored = StateReads.routes(first.state().store());
+    synchronized (this) {
+      RouteTable before = known;
+      if (stored.isPresent() && (before == null || stored.get().version() > before.version())) {
+        RouteTable newer = RouteFormat.decode(stored.get().version(), stored.get().content());
+        known = newer;
+        threads.execute(() -> copy.save(newer));
+      }
+      return Optional.ofNullable(known);
+    }
+  }
+
+  /** The newest version there is. */
+  CompletableFuture<Optional<RouteTable>> newest(Deadline deadline) {
+    return first
+        .readTimestamps()
+        .find(ReadOptions.linearizable(), deadline)
+        .thenApply(applied -> load());
+  }
+
+  /** The same, waited for. */
+  Optional<RouteTable> awaitNewest(Deadline deadline) {
+    return Waiting.until(deadline, newest(deadline), UnavailableException::new);
+  }
+
+  /**
+   * Replaces a version by the next one.
+   *
+   * @return the next one
+   * @throws ConflictException if somebody else has replaced it
+   */
+  RouteTable replace(RouteTable next, Deadline deadline) {
+    Request request = new Request.Routes(next.version(), RouteFormat.encode(next));
+    Reply reply =
+        Waiting.until(
+            deadline,
+            first.writes().carryOut(request, deadline).reply(),
+            UnavailableException::new);
+    Outcome outcome = reply.outcomes().get(0);
+    if (outcome instanceof Outcome.Conflict conflict) {
+      throw new WriteConflictException(conflict.kind(), conflict.key());
+    }
+    Object unused = WriteResults.commit(reply.position(), outcome);
+    return awaitNewest(deadline)
+        .orElseThrow(() -> new KvException("the routes were stored and are gone"));
+  }
+
+  /** Whether this node leads the group that holds the catalog. */
+  boolean isLedHere() {
+    return first.server().isReadyLeader();
+  }
+}

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.shard;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Routes;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.internal.shard.RouteTable.Former;
+import io.kvorum.raft.internal.shard.RouteTable.Held;
+import io.kvorum.raft.internal.shard.RouteTable.Piece;
+import io.kvorum.raft.internal.shard.RouteTable.Wanted;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bytes of the catalog, version 2, or 3 while it has splits; integers big-endian:
+ *
+ * <pre>
+ *   catalog := u8 version  u32 groups group*  u32 firsts first*  u32 helds held*
+ *              u32 formers former*  u32 wanteds wanted*  u32 pieces piece*  bytes problem
+ *                                                            one piece at most; the problem in UTF-8
+ *              [ u32 splits bytes* ]                           in version 3; rising
+ *   group   := bytes                                           its name in UTF-8
+ *   first   := bytes start  u32 group                          as held
+ *   held    := bytes start  u32 group  u64 since               rising; the first at the empty key
+ *   former  := range  u32 group  u64 until
+ *   wanted  := range  u32 to  i64 number                      below 0: a piece that was broken off
+ *   piece   := range  u32 from  u32 to  u64 number
+ *   range   := bytes start  bytes end                          u32 -1: no bound
+ *   bytes   := u32 length  u8*
+ * </pre>
+ */
+final class RouteFormat {
+
+  private static final byte VERSION = 2;
+  private static final byte VERSION_WITH_SPLITS = 3;
+
+  private RouteFormat() {}
+
+  static byte[] encode(RouteTable table) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      out.writeByte(table.splits().isEmpty() ? VERSION : VERSION_WITH_SPLITS);
+      out.writeInt(table.groups().size());
+      for (String group : table.groups()) {
+        write(out, group.getBytes(UTF_8));
+      }
+      List<Routes.Part> first = table.first().parts(KeyRange.all());
+      out.writeInt(first.size());
+      for (Routes.Part part : first) {
+        byte[] start = part.range().start();
+        write(out, start == null ? new byte[0] : start);
+        out.writeInt(table.groups().indexOf(part.group()));
+      }
+      out.writeInt(table.held().size());
+      for (Held held : table.held()) {
+        write(out, held.start());
+        out.writeInt(held.group());
+        out.writeLong(held.since());
+      }
+      out.writeInt(table.formers().size());
+      for (Former former : table.formers()) {
+        write(out, former.keys());
+        out.writeInt(former.group());
+        out.writeLong(former.until());
+      }
+      out.writeInt(table.wanted().size());
+      for (Wanted wanted : table.wanted()) {
+        write(out, wanted.keys());
+        out.writeInt(wanted.to());
+        out.writeLong(wanted.number());
+      }
+      Piece piece = table.piece();
+      out.writeInt(piece == null ? 0 : 1);
+      if (piece != null) {
+        write(out, piece.keys());
+        out.writeInt(piece.from());
+        out.writeInt(piece.to());
+        out.writeLong(piece.number());
+      }
+      write(out, table.problem().getBytes(UTF_8));
+      if (!table.splits().isEmpty()) {
+        out.writeInt(table.splits().size());
+        for (byte[] split : table.splits()) {
+          write(out, split);
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("writing to an array", e);
+    }
+    return bytes.toByteArray();
+  }
+
+  private static void write(DataOutputStream out, KeyRange range) throws IOException {
+    write(out, range.start());
+    write(out, range.end());
+  }
+
+  private static void write(DataOutputStream out, byte @Nullable [] bytes) throws IOException {
+    out.writeInt(bytes == null ? -1 : bytes.length);
+    if (bytes != null) {
+      out.write(bytes);
+    }
+  }
+
+  /**
+   * Decodes a catalog.
+   *
+   * @throws StoreCorruptException if it is none, or of another version, or says what cannot be
+   */
+  static RouteTable decode(long version, byte[] bytes) {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    try {
+      byte format = in.get();
+      if (format != VERSION && format != VERSION_WITH_SPLITS) {
+        throw new StoreCorruptException(
+            "this release of Kvorum does not know version " + format + " of the routes", null);
+      }
+      List<String> groups = many(in, next -> new String(present(next), UTF_8));
+      Routes first =
+          RouteTable.routes(many(in, next -> new Held(present(next), next.getInt(), 0)), groups);
+      List<Held> held = many(in, next -> new Held(present(next), next.getInt(), next.getLong()));
+      List<Former> formers =
+          many(in, next -> new Former(range(next), next.getInt(), next.getLong()));
+      List<Wanted> wanted =
+          many(in, next -> new Wanted(range(next), next.getInt(), next.getLong()));
+      List<Piece> pieces =
+          many(in, next -> new Piece(range(next), next.getInt(), next.getInt(), next.getLong()));
+      String problem = new String(present(in), UTF_8);
+      List<byte[]> splits = format == VERSION ? List.of() : many(in, RouteFormat::present);
+      if (in.hasRemaining() || pieces.size() > 1) {
+        throw new StoreCorruptException("the catalog of routes holds what it must not", null);
+      }
+      return new RouteTable(
+          version,
+          first,
+          groups,
+          held,
+          formers,
+          wanted,
+          pieces.isEmpty() ? null : pieces.get(0),
+          problem,
+          splits);
+    } catch (BufferUnderflowException e) {
+      throw new StoreCorruptException("the catalog of routes cannot be read", e);
+    } catch (IllegalArgumentException e) {
+      throw new StoreCorruptException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private static <T> List<T> many(ByteBuffer in, Function<ByteBuffer, T> one) {
+    int count = in.getInt();
+    if (count < 0) {
+      throw new BufferUnderflowException();
+    }
+    List<T> found = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      found.add(one.apply(in));
+    }
+    return found;
+  }
+
+  private static KeyRange range(ByteBuffer in) {
+    byte[] start = bytes(in);
+    return new KeyRange(start, bytes(in));
+  }
+
+  private static byte[] present(ByteBuffer in) {
+    byte[] bytes = bytes(in);
+    if (bytes == null) {
+      throw new BufferUnderflowException();
+    }
+    return bytes;
+  }
+
+  private static byte @Nullable [] bytes(ByteBuffer in) {
+    int length = in.getInt();
+    if (length == -1) {
+      return null;
+    }
+    if (length < 0 || length > in.remaining()) {
+      throw new BufferUnderflowException();
+    }
+    byte[] bytes = new byte[length];
+    in.get(bytes);
+    return bytes;
+  }
+}

@@ -1,0 +1,534 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.shard;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.Routes;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One version of the catalog: which group holds which keys, which ones did before, and what is to
+ * be moved. Groups are numbered in the order in which they came, and stay, so that the ids of
+ * writes name them for good. Immutable.
+ */
+final class RouteTable {
+
+  private static final byte[] FIRST_KEY = {};
+
+  /**
+   * A range that goes up to the next one.
+   *
+   * @param since from which timestamp on the group holds it; 0: as far back as anybody can read
+   */
+  record Held(byte[] start, int group, long since) {}
+
+  /**
+   * A range that a group held up to a timestamp. Older reads still go there.
+   *
+   * @param until when the next one took it
+   */
+  record Former(KeyRange keys, int group, long until) {}
+
+  /**
+   * Keys that somebody wants in a group.
+   *
+   * @param number the version of the catalog that was the first to say so; below 0: this is a piece
+   *     whose attempt was broken off, and nobody knows yet whether the group has taken it
+   */
+  record Wanted(KeyRange keys, int to, long number) {
+
+    boolean isBrokenOff() {
+      return number < 0;
+    }
+  }
+
+  /**
+   * A part of them that is being moved.
+   *
+   * @param number the version of the catalog with which this attempt began
+   */
+  record Piece(KeyRange keys, int from, int to, long number) {}
+
+  /**
+   * Keys that one group can be asked for.
+   *
+   * @param isFormer whether it holds them no longer
+   */
+  record Part(KeyRange keys, String group, boolean isFormer) {}
+
+  private final long version;
+  private final Routes first;
+  private final List<String> groups;
+  private final List<Held> held;
+  private final List<Former> formers;
+  private final List<Wanted> wanted;
+  private final @Nullable Piece piece;
+  private final String problem;
+  private final List<byte[]> splits;
+  private final Routes routes;
+  private final long lastChange;
+
+  /**
+   * @param first what was defined at first
+   * @param held the first one begins at the empty key; rising
+   * @param problem why the last attempt to move something has failed; empty: it has not
+   * @param splits keys at which a range begins, even if the one before is of the same group; rising
+   * @throws IllegalArgumentException if the parts do not fit together; no such table is ever stored
+   */
+  RouteTable(
+      long version,
+      Routes first,
+      List<String> groups,
+      List<Held> held,
+      List<Former> formers,
+      List<Wanted> wanted,
+      @Nullable Piece piece,
+      String problem,
+      List<byte[]> splits) {
+    this.version = version;
+    this.first = first;
+    this.groups = List.copyOf(groups);
+    this.held = List.copyOf(held);
+    this.formers = List.copyOf(formers);
+    this.wanted = List.copyOf(wanted);
+    this.piece = piece;
+    this.problem = problem;
+    this.splits = List.copyOf(splits);
+    this.routes = routes(held, groups);
+    for (int i = 0; i < splits.size(); i++) {
+      checkRises(i == 0 ? FIRST_KEY : splits.get(i - 1), splits.get(i));
+    }
+    formers.forEach(former -> checkGroup(former.group(), groups));
+    wanted.forEach(one -> checkGroup(one.to(), groups));
+    if (piece != null) {
+      checkGroup(piece.from(), groups);
+      checkGroup(piece.to(), groups);
+    }
+    this.lastChange = held.stream().mapToLong(Held::since).max().orElse(0);
+  }
+
+  /**
+   * The routes in which these ranges follow each other.
+   *
+   * @throws IllegalArgumentException if that cannot be
+   */
+  static Routes routes(List<Held> held, List<String> groups) {
+    Set<String> names = new HashSet<>();
+    for (String group : groups) {
+      check(names.add(group), "group " + group + " is there twice");
+    }
+    check(!held.isEmpty(), "it holds no range");
+    byte[] last = held.get(0).start();
+    check(last.length == 0, "the first range begins at " + hex(last));
+    checkGroup(held.get(0).group(), groups);
+    Routes all = Routes.all(groups.get(held.get(0).group()));
+    for (Held one : held.subList(1, held.size())) {
+      checkRises(last, one.start());
+      checkGroup(one.group(), groups);
+      all = all.from(one.start(), groups.get(one.group()));
+      last = one.start();
+    }
+    return all;
+  }
+
+  private static void checkRises(byte[] last, byte[] border) {
+    check(
+        Arrays.compareUnsigned(last, border) < 0,
+        "border " + hex(border) + " is not above " + hex(last));
+  }
+
+  private static void checkGroup(int group, List<String> groups) {
+    check(group >= 0 && group < groups.size(), "it names group " + group + " of " + groups.size());
+  }
+
+  private static void check(boolean isSound, String fault) {
+    if (!isSound) {
+      throw new IllegalArgumentException("the catalog of routes is broken: " + fault);
+    }
+  }
+
+  private static String hex(byte[] key) {
+    return HexFormat.of().formatHex(key);
+  }
+
+  static RouteTable first(Routes routes) {
+    List<String> groups = List.copyOf(routes.groups());
+    List<Held> held = new ArrayList<>();
+    for (Routes.Part part : routes.parts(KeyRange.all())) {
+      held.add(new Held(start(part.range()), groups.indexOf(part.group()), 0));
+    }
+    return new RouteTable(0, routes, groups, held, List.of(), List.of(), null, "", List.of());
+  }
+
+  /** 1 or more once it is stored. */
+  long version() {
+    return version;
+  }
+
+  Routes first() {
+    return first;
+  }
+
+  List<String> groups() {
+    return groups;
+  }
+
+  List<Held> held() {
+    return held;
+  }
+
+  List<Former> formers() {
+    return formers;
+  }
+
+  List<Wanted> wanted() {
+    return wanted;
+  }
+
+  @Nullable Piece piece() {
+    return piece;
+  }
+
+  String problem() {
+    return problem;
+  }
+
+  List<byte[]> splits() {
+    return splits;
+  }
+
+  /** Which group holds which keys now. */
+  Routes routes() {
+    return routes;
+  }
+
+  // ---- reading -------------------------------------------------------------------------------
+
+  /** The groups that hold a range now, in the order of their keys. */
+  List<Part> parts(KeyRange range) {
+    return routes.parts(range).stream()
+        .map(part -> new Part(part.range(), part.group(), false))
+        .toList();
+  }
+
+  /** All ranges as users see them. Calls go by {@link #parts}, so a split costs them nothing. */
+  List<Part> ranges() {
+    NavigableSet<byte[]> borders = sorted(splits);
+    return parts(KeyRange.all()).stream()
+        .flatMap(
+            part ->
+                cut(part.keys(), borders).stream().map(keys -> new Part(keys, part.group(), false)))
+        .toList();
+  }
+
+  /** Whether all keys were in the groups that hold them now. */
+  boolean isUnchangedSince(long ts) {
+    return lastChange <= ts;
+  }
+
+  /**
+   * The groups that can tell how a range was at a timestamp.
+   *
+   * @throws ReadTimestampCompactedException if none can any more
+   */
+  List<Part> parts(KeyRange range, long ts) {
+    if (isUnchangedSince(ts) || range.isEmpty()) {
+      return parts(range);
+    }
+    List<Part> parts = new ArrayList<>();
+    for (KeyRange segment : segments(range)) {
+      Part next = partAt(segment, ts);
+      Part last = parts.isEmpty() ? null : parts.get(parts.size() - 1);
+      if (last != null && last.group().equals(next.group()) && last.isFormer() == next.isFormer()) {
+        KeyRange both = KeyRange.of(last.keys().start(), next.keys().end());
+        parts.set(parts.size() - 1, new Part(both, last.group(), last.isFormer()));
+      } else {
+        parts.add(next);
+      }
+    }
+    return parts;
+  }
+
+  private Part partAt(KeyRange segment, long ts) {
+    Held now = heldAt(start(segment));
+    if (now.since() <= ts) {
+      return new Part(segment, groups.get(now.group()), false);
+    }
+    return formers.stream()
+        .filter(former -> former.until() > ts && former.keys().contains(start(segment)))
+        .min(Comparator.comparingLong(Former::until))
+        .map(former -> new Part(segment, groups.get(former.group()), true))
+        .orElseThrow(() -> new ReadTimestampCompactedException(ts, now.since()));
+  }
+
+  /** Since when a group holds all keys of a range that one group holds now. */
+  long since(KeyRange range) {
+    return segments(range).stream()
+        .mapToLong(segment -> heldAt(start(segment)).since())
+        .max()
+        .orElse(0);
+  }
+
+  /**
+   * The groups that may know commits of a range above a timestamp, each with the timestamp after
+   * which its share begins.
+   *
+   * @throws ReadTimestampCompactedException if one of them is not known any more
+   */
+  SortedMap<String, Long> writersAfter(KeyRange range, long ts) {
+    SortedMap<String, Long> found = new TreeMap<>();
+    if (isUnchangedSince(ts) || range.isEmpty()) {
+      parts(range).forEach(part -> found.put(part.group(), ts));
+      return found;
+    }
+    List<Former> later =
+        formers.stream()
+            .filter(former -> former.until() > ts)
+            .sorted(Comparator.comparingLong(Former::until))
+            .toList();
+    for (KeyRange segment : segments(range)) {
+      long from = ts;
+      for (Former former : later) {
+        if (former.keys().contains(start(segment))) {
+          found.merge(groups.get(former.group()), from, Math::min);
+          from = former.until();
+        }
+      }
+      Held now = heldAt(start(segment));
+      if (now.since() > from) {
+        throw new ReadTimestampCompactedException(ts, now.since());
+      }
+      found.merge(groups.get(now.group()), from, Math::min);
+    }
+    return found;
+  }
+
+  /**
+   * Whether some keys of a range may be in another group than the one that is said to hold them.
+   */
+  boolean isOnTheWay(KeyRange range) {
+    return (piece != null && !piece.keys().intersection(range).isEmpty())
+        || brokenOff(range) != null;
+  }
+
+  /**
+   * An attempt that was broken off. How it has ended must be known before anything else is moved;
+   * one that was {@link #postponing postponed} holds up only what is wanted of the same keys.
+   *
+   * @param any also one that holds up nothing now
+   */
+  @Nullable Piece brokenOff(boolean any) {
+    return piece != null || wanted.isEmpty()
+        ? piece
+        : brokenOff(any ? KeyRange.all() : wanted.get(0).keys());
+  }
+
+  private @Nullable Piece brokenOff(KeyRange range) {
+    for (Wanted one : wanted) {
+      if (one.isBrokenOff() && !one.keys().intersection(range).isEmpty()) {
+        int from = heldAt(start(one.keys())).group(); // nobody moves them meanwhile
+        return new Piece(one.keys(), from, one.to(), -one.number());
+      }
+    }
+    return null;
+  }
+
+  private Held heldAt(byte[] key) {
+    Held found = held.get(0);
+    for (Held one : held) {
+      if (Arrays.compareUnsigned(one.start(), key) <= 0) {
+        found = one;
+      }
+    }
+    return found;
+  }
+
+  /* The range, cut wherever anything changes. */
+  private List<KeyRange> segments(KeyRange range) {
+    NavigableSet<byte[]> borders = sorted(held.stream().map(Held::start).toList());
+    for (Former former : formers) {
+      borders.add(start(former.keys()));
+      byte[] end = former.keys().end();
+      if (end != null) {
+        borders.add(end);
+      }
+    }
+    return cut(KeyRange.of(start(range), range.end()), borders);
+  }
+
+  private static NavigableSet<byte[]> sorted(List<byte[]> keys) {
+    NavigableSet<byte[]> sorted = new TreeSet<>(Arrays::compareUnsigned);
+    sorted.addAll(keys);
+    return sorted;
+  }
+
+  private static List<KeyRange> cut(KeyRange range, NavigableSet<byte[]> borders) {
+    List<KeyRange> segments = new ArrayList<>();
+    byte[] from = range.start();
+    for (byte[] border : borders.tailSet(start(range), false)) {
+      if (range.contains(border)) {
+        segments.add(KeyRange.of(from, border));
+        from = border;
+      }
+    }
+    segments.add(KeyRange.of(from, range.end()));
+    return segments;
+  }
+
+  private static byte[] start(KeyRange range) {
+    byte[] start = range.start();
+    return start == null ? FIRST_KEY : start;
+  }
+
+  // ---- changing ------------------------------------------------------------------------------
+
+  /** The same with one more group, which holds nothing yet. */
+  RouteTable withGroup(String name) {
+    List<String> more = new ArrayList<>(groups);
+    more.add(name);
+    return new RouteTable(version, first, more, held, formers, wanted, piece, problem, splits);
+  }
+
+  /** The same with a range that begins at a key; this one if the key is a split already. */
+  RouteTable splitAt(byte[] key) {
+    NavigableSet<byte[]> all = sorted(splits);
+    return all.add(key)
+        ? new RouteTable(
+            version, first, groups, held, formers, wanted, piece, problem, List.copyOf(all))
+        : this;
+  }
+
+  /**
+   * The same with a wish, which takes the place of earlier ones, and of splits, at the same keys.
+   */
+  RouteTable wanting(KeyRange keys, int to) {
+    List<Wanted> all = new ArrayList<>();
+    for (Wanted one : wanted) {
+      List<KeyRange> rests = one.isBrokenOff() ? List.of(one.keys()) : without(one.keys(), keys);
+      rests.forEach(rest -> all.add(new Wanted(rest, one.to(), one.number())));
+    }
+    all.add(new Wanted(keys, to, version + 1));
+    List<byte[]> others = splits.stream().filter(split -> !keys.contains(split)).toList();
+    return new RouteTable(version, first, groups, held, formers, all, piece, problem, others);
+  }
+
+  /** The same without a wish, which has come true. */
+  RouteTable without(Wanted done) {
+    List<Wanted> rest = new ArrayList<>(wanted);
+    rest.remove(done);
+    String left = rest.isEmpty() ? "" : problem;
+    return new RouteTable(version, first, groups, held, formers, rest, piece, left, splits);
+  }
+
+  /**
+   * The same after the first wish could not come true for now: all others have their turn before
+   * it. A piece that was being moved is noted among them.
+   */
+  RouteTable postponing(String why) {
+    if (wanted.isEmpty() && piece == null) {
+      return this;
+    }
+    List<Wanted> next = new ArrayList<>(wanted);
+    Collections.rotate(next, -1);
+    if (piece != null) {
+      next.add(new Wanted(piece.keys(), piece.to(), -piece.number()));
+    }
+    return new RouteTable(version, first, groups, held, formers, next, null, why, splits);
+  }
+
+  /**
+   * The same while a new attempt moves some keys.
+   *
+   * @param why the attempt before has failed; empty: it has not
+   */
+  RouteTable moving(KeyRange keys, int from, int to, String why) {
+    Piece next = new Piece(keys, from, to, version + 1);
+    List<Wanted> others = new ArrayList<>(wanted);
+    others.removeIf(one -> one.isBrokenOff() && one.keys().equals(keys));
+    return new RouteTable(version, first, groups, held, formers, others, next, why, splits);
+  }
+
+  /** The same after the piece that was being moved has stayed where it was. */
+  RouteTable resting() {
+    return new RouteTable(version, first, groups, held, formers, wanted, null, problem, splits);
+  }
+
+  /**
+   * The same after a piece was moved.
+   *
+   * @param since when it was taken
+   * @param oldest the lowest timestamp at which a group can be read
+   */
+  RouteTable moved(Piece done, long since, IntToLongFunction oldest) {
+    List<Held> all = new ArrayList<>();
+    for (KeyRange segment : segments(KeyRange.all())) {
+      for (KeyRange rest : without(segment, done.keys())) {
+        Held before = heldAt(start(rest));
+        all.add(new Held(start(rest), before.group(), before.since()));
+      }
+    }
+    all.add(new Held(start(done.keys()), done.to(), since));
+    all.sort((one, other) -> Arrays.compareUnsigned(one.start(), other.start()));
+    List<Held> joined = new ArrayList<>();
+    for (Held one : all) {
+      long from = one.since() <= oldest.applyAsLong(one.group()) ? 0 : one.since();
+      Held last = joined.isEmpty() ? null : joined.get(joined.size() - 1);
+      if (last == null || last.group() != one.group() || last.since() != from) {
+        joined.add(new Held(one.start(), one.group(), from));
+      }
+    }
+    List<Former> before = new ArrayList<>(formers);
+    before.add(new Former(done.keys(), done.from(), since));
+    Routes now = routes(joined, groups);
+    List<Former> readable =
+        before.stream().filter(former -> isNeeded(former, before, now, oldest)).toList();
+    String left = wanted.size() > 1 ? problem : ""; // it may be that of another wish
+    return new RouteTable(version, first, groups, joined, readable, wanted, null, left, splits);
+  }
+
+  /*
+   * Without its entry, calls for the time of a former holder go to a later one, which lacks the
+   * keys of that time. So the entry stays until the later ones refuse that time, too.
+   */
+  private boolean isNeeded(Former former, List<Former> all, Routes now, IntToLongFunction oldest) {
+    IntPredicate answers = group -> oldest.applyAsLong(group) < former.until();
+    return answers.test(former.group())
+        || now.parts(former.keys()).stream()
+            .anyMatch(part -> answers.test(groups.indexOf(part.group())))
+        || all.stream()
+            .anyMatch(
+                next ->
+                    next.until() > former.until()
+                        && answers.test(next.group())
+                        && !next.keys().intersection(former.keys()).isEmpty());
+  }
+
+  /** What is left of a range without another one. */
+  static List<KeyRange> without(KeyRange range, KeyRange other) {
+    List<KeyRange> rest = new ArrayList<>();
+    byte[] start = other.start();
+    byte[] end = other.end();
+    if (start != null) {
+      rest.add(range.intersection(new KeyRange(null, start)));
+    }
+    if (end != null) {
+      rest.add(range.intersection(KeyRange.from(end)));
+    }
+    rest.removeIf(KeyRange::isEmpty);
+    return rest;
+  }
+}

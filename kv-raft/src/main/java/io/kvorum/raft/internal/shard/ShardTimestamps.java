@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.shard;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.client.WrongShardException;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.remote.GroupClient;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/*
+ * Implementation notes. A transaction over several groups is decided in one of them, and committed in
+ * the others a moment later. Whoever has read it in one group must not miss it in another. So a read
+ * looks, after it has its timestamp ts, whether the group holds a part that could be missing at ts: one
+ * that is still prepared, or one that has committed above ts since. Every transaction that was decided
+ * before the read began was prepared here before that, so it is one of the two.
+ *
+ * First the locks of what is read, then the time of the last such commit: a part that is in neither was
+ * there at ts. If that time is above ts, a newer timestamp is asked for. Of the parts that are prepared,
+ * those that are decided are committed now, and the others have not happened yet.
+ */
+
+/** Finds timestamps at which no decided transaction is missing. Thread-safe; never blocks. */
+final class ShardTimestamps implements TimestampSource {
+
+  /** After so many timestamps that were too old, only a pause of all groups helps. */
+  private static final int MOST_PASSES = 16;
+
+  private final GroupClient group;
+  private final @Nullable OwnedRanges held;
+  private final LockResolver lockResolver;
+  private final TimestampSource globalTimestamps;
+  private final BiFunction<Long, Deadline, CompletableFuture<?>> whenAnyHas;
+  private final Executor readers;
+
+  /**
+   * @param held what the group holds: reads of other keys are refused; null: none is
+   * @param whenAnyHas completes if some group has come to a timestamp, else never
+   */
+  ShardTimestamps(
+      GroupClient group,
+      @Nullable OwnedRanges held,
+      LockResolver lockResolver,
+      TimestampSource globalTimestamps,
+      BiFunction<Long, Deadline, CompletableFuture<?>> whenAnyHas,
+      Executor readers) {
+    this.group = group;
+    this.held = held;
+    this.lockResolver = lockResolver;
+    this.globalTimestamps = globalTimestamps;
+    this.whenAnyHas = whenAnyHas;
+    this.readers = readers;
+  }
+
+  @Override
+  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
+    return new Search(KeyRange::all, options, deadline).next();
+  }
+
+  @Override
+  public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
+    return ofHeld(keys, new Search(() -> keys, options, deadline).next());
+  }
+
+  @Override
+  public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
+    KeyRange keys = KeyRange.only(key);
+    return find(keys, options, deadline);
+  }
+
+  /*
+   * The group has come to the timestamp, and to whatever was committed when the read began. If it
+   * holds the keys after that, no other group had taken them then.
+   */
+  private CompletableFuture<Long> ofHeld(KeyRange keys, CompletableFuture<Long> found) {
+    OwnedRanges known = held;
+    return known == null
+        ? found
+        : found.thenApply(
+            ts -> {
+              if (!known.areReadable(keys, ts)) {
+                throw WrongShardException.forCaller();
+              }
+              return ts;
+            });
+  }
+
+  /*
+   * The timestamp may come from another group, while nobody writes to this one. One that no group has
+   * come to is waited for, as in a single group.
+   */
+  private CompletableFuture<Long> reached(long ts, ReadOptions options, Deadline deadline) {
+    TimestampSource timestamps = group.timestamps();
+    if (group.lastCommitTs() >= ts) {
+      return timestamps.find(options, deadline);
+    }
+    return timestamps
+        .find(ReadOptions.linearizable(), deadline)
+        .thenCompose(
+            newest -> {
+              if (newest < ts) {
+                Object unused =
+                    whenAnyHas
+                        .apply(ts, deadline)
+                        .thenCompose(
+                            found -> LockResolver.urgently(group, new Request.Clock(ts), deadline));
+              }
+              return timestamps.find(options, deadline);
+            });
+  }
+
+  /** One read that looks for its timestamp. */
+  private final class Search {
+
+    private final Supplier<KeyRange> keys; // needed only while transactions are prepared
+    private final ReadOptions options;
+    private final Deadline deadline;
+    private int passes;
+
+    Search(Supplier<KeyRange> keys, ReadOptions options, Deadline deadline) {
+      this.keys = keys;
+      this.options = options;
+      this.deadline = deadline;
+    }
+
+    CompletableFuture<Long> next() {
+      if (options instanceof ReadOptions.At at) {
+        return reached(at.timestamp(), options, deadline);
+      } else if (++passes > MOST_PASSES) {
+        return globalTimestamps
+            .find(options, deadline)
+            .thenCompose(ts -> reached(ts, ReadOptions.at(ts), deadline));
+      }
+      CompletableFuture<Long> found =
+          options instanceof ReadOptions.AtLeast atLeast
+              ? reached(atLeast.commitTs(), options, deadline)
+              : group.timestamps().find(options, deadline);
+      return found.thenCompose(this::settled);
+    }
+
+    private CompletableFuture<Long> settled(long ts) {
+      CheckpointableStore store = group.store();
+      StateReads.TwoPhases now = StateReads.twoPhases(store);
+      if (now.lastCommitTs() > ts) {
+        return after(now.lastCommitTs());
+      } else if (now.prepared() == 0) {
+        return CompletableFuture.completedFuture(ts);
+      }
+      return CompletableFuture.supplyAsync(() -> StateReads.writersIn(store, keys.get()), readers)
+          .thenCompose(
+              writers -> {
+                long last = StateReads.twoPhases(store).lastCommitTs();
+                return last > ts ? CompletableFuture.completedFuture(last) : settle(writers);
+              })
+          .thenCompose(last -> last > ts ? after(last) : CompletableFuture.completedFuture(ts));
+    }
+
+    /* Goes on once the commit that was missing can be read here. */
+    private CompletableFuture<Long> after(long commitTs) {
+      return group
+          .timestamps()
+          .find(ReadOptions.atLeast(commitTs), deadline)
+          .thenComposeAsync(reached -> next(), readers);
+    }
+
+    /* When the last of them was committed here; 0: none was. */
+    private CompletableFuture<Long> settle(Set<TransactionId> parts) {
+      CompletableFuture<Long> last = CompletableFuture.completedFuture(0L);
+      for (TransactionId id : parts) {
+        last = last.thenCombine(lockResolver.settle(group, id, deadline), Math::max);
+      }
+      return last.exceptionallyCompose(
+          error ->
+              CompletableFuture.failedFuture(
+                  new UnavailableException(
+                      "the end of a transaction over several groups is not known here: "
+                          + CompletionCause.reason(error),
+                      error)));
+    }
+  }
+}

@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.shard;
+
+import io.kvorum.api.GroupExistsException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.RoutedRange;
+import io.kvorum.api.Routes;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.raft.internal.backup.Moment;
+import io.kvorum.raft.internal.client.StoreLeases;
+import io.kvorum.raft.internal.client.Transactions;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.remote.LocalGroup;
+import io.kvorum.raft.internal.remote.RemoteGroup;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/** The store over several groups, as one node has it. Thread-safe. */
+public final class Sharding {
+
+  private static final long MOVING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final Duration ANSWER = Duration.ofSeconds(5);
+
+  private final Replica first;
+  private final RouteCopy copy;
+  private final Catalog catalog;
+  private final Function<String, Optional<Replica>> replicas;
+  private final Shards shards;
+  private final StoreLeases leases;
+  private final MigrationScheduler migrations;
+  private final AtomicBoolean looking = new AtomicBoolean();
+  private final Scheduler scheduler;
+  private final CallThreads threads;
+  private final Duration timeout;
+
+  /**
+   * @param first this node's replica of its first group, which holds the catalog
+   * @param directory of the node, for a copy of the catalog
+   * @param opener opens a small store for it
+   * @param replicas this node's replica of another group; empty if it has none that can answer, and
+   *     other nodes are to be asked
+   * @param elsewhere the way to a group of other nodes
+   * @param numbers the first half of the id of the Raft group with a name
+   * @param timeout of each call
+   */
+  public Sharding(
+      Replica first,
+      Path directory,
+      Function<Path, MvccStore> opener,
+      Function<String, Optional<Replica>> replicas,
+      BiFunction<String, Transactions, RemoteGroup> elsewhere,
+      ToLongFunction<String> numbers,
+      Scheduler scheduler,
+      CallThreads threads,
+      Duration timeout) {
+    this.first = first;
+    this.copy = new RouteCopy(directory.resolve("routes"), opener);
+    this.catalog = new Catalog(first, copy, threads.users());
+    this.replicas = replicas;
+    this.shards =
+        new Shards(
+            first.kv().storeId().sharded(),
+            catalog,
+            replicas,
+            elsewhere,
+            numbers,
+            scheduler,
+            threads);
+    this.leases =
+        first
+            .kv()
+            .leaseLog()
+            .over(
+                shards,
+                keys ->
+                    shards.table().routes().parts(keys).stream().map(Routes.Part::group).toList(),
+                group -> shards.get(group).writes());
+    this.migrations = new MigrationScheduler(first.server().self(), shards);
+    this.scheduler = scheduler;
+    this.threads = threads;
+    this.timeout = timeout;
+  }
+
+  /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
+  public void start() {
+    scheduler.every(TransactionRecovery.EVERY.toNanos(), () -> threads.users().execute(this::look));
+    first.state().watchRoutes(() -> threads.users().execute(this::follow));
+  }
+
+  /* A catalog that comes with a checkpoint is not told; the next look finds it. */
+  private void follow() {
+    if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) {
+      migrations.look();
+    }
+  }
+
+  /* It may wait for other nodes; the next look then comes later. */
+  private void look() {
+    if (looking.compareAndSet(false, true)) {
+      try {
+        if (catalog.load().isPresent()) {
+          shards.sweep();
+          migrations.look();
+        }
+      } finally {
+        looking.set(false);
+      }
+    }
+  }
+
+  /** Ends the thread that moves ranges; another node goes on with them. */
+  public void close() {
+    first.state().watchRoutes(() -> {});
+    migrations.close();
+    shards.close();
+    copy.close();
+  }
+
+  /**
+   * Finds the timestamps of reads of one group, for nodes that have no replica of it.
+   *
+   * @throws UnavailableException if this node has none that can answer: if it asked others for
+   *     them, nodes could ask each other in a circle
+   */
+  public TimestampSource timestampsOf(String group) {
+    if (replicas.apply(group).isEmpty()) {
+      throw new UnavailableException(
+          "replica " + first.server().self() + " of group " + group + " cannot answer yet", null);
+    }
+    return shards.get(group).timestamps();
+  }
+
+  /** Whether a majority of a group's replicas answers, wherever they are. */
+  public boolean isAnswered(String group) {
+    Deadline deadline = Deadline.after(ANSWER);
+    try {
+      long unused =
+          Waiting.until(
+              deadline,
+              shards.get(group).access().timestamps().find(ReadOptions.linearizable(), deadline),
+              UnavailableException::new);
+      return true;
+    } catch (UnavailableException e) {
+      return false;
+    }
+  }
+
+  /** Whether a group has routes now. */
+  public boolean isRouted(String group) {
+    return catalog
+        .awaitNewest(Deadline.after(timeout))
+        .map(table -> table.groups().contains(group))
+        .orElse(false);
+  }
+
+  /** The groups that have routes, as far as this node knows. Asks no other node. */
+  public List<String> knownGroups() {
+    return catalog.known().map(RouteTable::groups).orElse(List.of());
+  }
+
+  /** The routes, linearizable; empty while nobody has defined them. */
+  public Optional<Routes> routes() {
+    return catalog.awaitNewest(Deadline.after(timeout)).map(RouteTable::routes);
+  }
+
+  /**
+   * Defines the routes, once for all nodes.
+   *
+   * @throws GroupExistsException if others are defined, or were at first
+   * @throws io.kvorum.api.InvalidArgumentException if a group has a key that they give to another
+   */
+  public void define(Routes routes) {
+    Deadline deadline = Deadline.after(timeout);
+    if (catalog.awaitNewest(deadline).isEmpty()) {
+      routes.groups().forEach(group -> StrayKeys.checkRoutes(shards.get(group), routes, deadline));
+    }
+    RouteTable table = RouteTable.first(routes);
+    try {
+      table = catalog.replace(table, deadline);
+    } catch (WriteConflictException e) {
+      table = catalog.awaitNewest(deadline).orElseThrow();
+      if (!table.first().equals(routes)) {
+        throw new GroupExistsException("other routes are defined already: " + table.first());
+      }
+    }
+    migrations.holdFirst(table, deadline);
+  }
+
+  /** All groups as one store. */
+  public ReplicatedKv kv() {
+    if (catalog.known().isEmpty()) {
+      Object unused = catalog.awaitNewest(Deadline.after(timeout));
+    }
+    Object unused = shards.table();
+    return new ShardedKv(shards, leases, first.watches(), timeout);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#balance}. */
+  public void balance(Duration patience) {
+    Deadline deadline = Deadline.after(patience);
+    Object unused = catalog.awaitNewest(deadline);
+    new Balancing(new LocalGroup(first), shards, migrations, deadline).run();
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#ranges}. */
+  public List<RoutedRange> ranges() {
+    Optional<RouteTable> table = catalog.awaitNewest(Deadline.after(timeout));
+    Map<String, Optional<String>> leaders = new HashMap<>();
+    return table.stream()
+        .flatMap(known -> known.ranges().stream())
+        .map(
+            part ->
+                new RoutedRange(
+                    part.keys(),
+                    part.group(),
+                    leaders.computeIfAbsent(part.group(), group -> shards.get(group).leader())))
+        .toList();
+  }
+
+  /** The groups that have routes, as far as this node knows; empty while there are none. */
+  public List<String> groups() {
+    return catalog.awaitNewest(Deadline.after(timeout)).map(RouteTable::groups).orElse(List.of());
+  }
+
+  /**
+   * A moment that is the same in all groups, and at which the routes were what the groups held.
+   *
+   * @throws UnavailableException if there is none before the deadline
+   */
+  public Moment moment(Deadline deadline) {
+    while (true) {
+      RouteTable before = newest(deadline);
+      long firstTs = find(first.readTimestamps(), deadline);
+      long ts = find(shards.globalTimestamps(), deadline);
+      if (newest(deadline).version() == before.version()) {
+        return new Moment(ts, firstTs, new TreeSet<>(before.groups()));
+      }
+      Waiting.pause(MOVING_NANOS, "while keys were moved");
+    }
+  }
+
+  private RouteTable newest(Deadline deadline) {
+    return catalog
+        .awaitNewest(deadline)
+        .orElseThrow(() -> new UnavailableException("no routes are defined", null));
+  }
+
+  private static long find(TimestampSource timestamps, Deadline deadline) {
+    return Waiting.until(
+        deadline, timestamps.find(ReadOptions.linearizable(), deadline), UnavailableException::new);
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#underWay}. */
+  public String underWay() {
+    return catalog.awaitNewest(Deadline.after(timeout)).map(Sharding::underWay).orElse("");
+  }
+
+  private static String underWay(RouteTable table) {
+    List<String> groups =
+        table.wanted().stream()
+            .filter(one -> !one.isBrokenOff())
+            .filter(
+                one -> !MigrationScheduler.isThere(table, one.keys(), table.groups().get(one.to())))
+            .map(one -> table.groups().get(one.to()))
+            .distinct()
+            .toList();
+    if (groups.isEmpty()) {
+      return ""; // what is only noted still is done
+    }
+    return "keys are moving to "
+        + String.join(", ", groups)
+        + (table.problem().isEmpty() ? "" : "; the last attempt failed: " + table.problem());
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#split}. */
+  public void split(byte[] key) {
+    migrations.split(key, Deadline.after(timeout));
+  }
+
+  /** Moves keys to a group, see {@link io.kvorum.raft.KvGroups#move}. */
+  public void move(KeyRange keys, String group, Duration patience) {
+    migrations.move(keys, group, Deadline.after(patience));
+  }
+}

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.shard;
+
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.client.MapPrefixes;
+import io.kvorum.raft.internal.client.Transactions;
+import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.remote.GroupClient;
+import io.kvorum.raft.internal.remote.LocalGroup;
+import io.kvorum.raft.internal.remote.RemoteGroup;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.txn.StoreId;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/** The groups that hold the keys together, as this node reaches them. Thread-safe. */
+final class Shards implements AutoCloseable {
+
+  private final MapPrefixes prefixes = new MapPrefixes();
+  private final Catalog catalog;
+  private final Function<String, Optional<Replica>> replicas;
+  private final BiFunction<String, Transactions, RemoteGroup> elsewhere;
+  private final ToLongFunction<String> numbers;
+  private final LockResolver lockResolver;
+  private final TransactionRecovery recovery;
+  private final Scheduler scheduler;
+  private final CallThreads threads;
+  private final Transactions transactions;
+  private final Map<String, Shard> known = new ConcurrentHashMap<>();
+  private final Map<String, RemoteGroup> far = new ConcurrentHashMap<>();
+  private final GlobalTimestamps globalTimestamps;
+
+  /**
+   * @param replicas this node's replica of a group; empty if it has none that works
+   * @param elsewhere the way to a group of other nodes
+   * @param numbers the number by which the id of a transaction names a group
+   */
+  Shards(
+      StoreId storeId,
+      Catalog catalog,
+      Function<String, Optional<Replica>> replicas,
+      BiFunction<String, Transactions, RemoteGroup> elsewhere,
+      ToLongFunction<String> numbers,
+      Scheduler scheduler,
+      CallThreads threads) {
+    this.catalog = catalog;
+    this.replicas = replicas;
+    this.elsewhere = elsewhere;
+    this.numbers = numbers;
+    this.scheduler = scheduler;
+    this.threads = threads;
+    this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.users());
+    this.recovery = new TransactionRecovery(this::byNumber, lockResolver);
+    this.transactions =
+        new Transactions(new DistributedBackend(this, storeId), threads, new Counts());
+    this.globalTimestamps = new GlobalTimestamps(this::all, this::count, lockResolver, scheduler);
+  }
+
+  /** Finishes what nodes have left behind that are gone. */
+  void sweep() {
+    Set<Long> silent = new HashSet<>();
+    for (String group : table().groups()) {
+      replicas.apply(group).map(LocalGroup::new).ifPresent(own -> sweep(group, own, silent));
+    }
+  }
+
+  private void sweep(String name, GroupClient group, Set<Long> silent) {
+    try {
+      recovery.sweep(group, silent);
+    } catch (RuntimeException e) {
+      if (replicas.apply(name).isPresent()) { // else it has stopped, and the next leader sweeps
+        scheduler.report(e);
+      }
+    }
+  }
+
+  /**
+   * Which group holds which keys, as far as this node knows.
+   *
+   * @throws UnavailableException if no routes are defined
+   */
+  RouteTable table() {
+    return catalog
+        .known()
+        .orElseThrow(
+            () ->
+                new UnavailableException(
+                    "no routes are defined: no group holds the keys yet", null));
+  }
+
+  Catalog catalog() {
+    return catalog;
+  }
+
+  private CompletableFuture<Integer> count(Deadline deadline) {
+    return catalog.newest(deadline).thenApply(table -> table.orElseThrow().groups().size());
+  }
+
+  /** One of the groups. A replica that has failed may have been started again since. */
+  Shard get(String name) {
+    GroupClient access = access(name);
+    Shard shard = known.get(name);
+    if (shard == null || !shard.access().equals(access)) {
+      shard = shard(name, access);
+      if (shard.ordinal() >= 0) {
+        known.put(name, shard);
+      }
+    }
+    return shard;
+  }
+
+  private GroupClient access(String name) {
+    Optional<Replica> own = replicas.apply(name);
+    return own.isPresent()
+        ? new LocalGroup(own.get())
+        : far.computeIfAbsent(name, group -> elsewhere.apply(group, transactions));
+  }
+
+  private Shard shard(String name, GroupClient access) {
+    int ordinal = catalog.known().map(table -> table.groups().indexOf(name)).orElse(-1);
+    OwnedRanges held = new OwnedRanges(access.store());
+    TimestampSource timestamps;
+    TimestampSource past;
+    if (access instanceof LocalGroup) {
+      timestamps =
+          new ShardTimestamps(
+              access, held, lockResolver, globalTimestamps, this::whenAnyHas, threads.readers());
+      past =
+          new ShardTimestamps(
+              access, null, lockResolver, globalTimestamps, this::whenAnyHas, threads.readers());
+    } else {
+      timestamps = new RemoteTimestamps(access, true, this::highestCommitTs);
+      past = new RemoteTimestamps(access, false, this::highestCommitTs);
+    }
+    return new Shard(
+        name,
+        ordinal,
+        access,
+        held,
+        timestamps,
+        access.kv().reading(timestamps),
+        access.kv().reading(past));
+  }
+
+  /** By its place among the groups; empty if there is none. */
+  Optional<Shard> get(int ordinal) {
+    List<String> names = table().groups();
+    return ordinal < 0 || ordinal >= names.size()
+        ? Optional.empty()
+        : Optional.of(get(names.get(ordinal)));
+  }
+
+  /** The same; one that this node does not know may have joined the store since it has looked. */
+  CompletableFuture<Optional<Shard>> find(int ordinal, Deadline deadline) {
+    Optional<Shard> known = get(ordinal);
+    return known.isPresent() || ordinal < 0
+        ? CompletableFuture.completedFuture(known)
+        : catalog.newest(deadline).thenApplyAsync(newest -> get(ordinal), threads.users());
+  }
+
+  List<Shard> all() {
+    return table().groups().stream().map(this::get).toList();
+  }
+
+  private Optional<GroupClient> byNumber(long number) {
+    return table().groups().stream()
+        .filter(name -> numbers.applyAsLong(name) == number)
+        .findFirst()
+        .map(this::access);
+  }
+
+  /* This node may not have heard of a commit of another group yet, so it asks them all. */
+  private CompletableFuture<?> whenAnyHas(long ts, Deadline deadline) {
+    CompletableFuture<Long> found = new CompletableFuture<>();
+    if (ts <= highestCommitTs()) {
+      found.complete(ts);
+      return found;
+    }
+    for (String group : catalog.known().map(RouteTable::groups).orElse(List.of())) {
+      CompletableFuture<Boolean> unused =
+          CompletableFuture.completedFuture(group)
+              .thenComposeAsync(
+                  name -> access(name).timestamps().find(ReadOptions.linearizable(), deadline),
+                  threads.users())
+              .thenApply(newest -> newest >= ts && found.complete(ts));
+    }
+    return found;
+  }
+
+  /** The highest timestamp of any group that this node has heard of. */
+  private long highestCommitTs() {
+    return known.values().stream().mapToLong(Shard::lastCommitTs).max().orElse(0);
+  }
+
+  Transactions transactions() {
+    return transactions;
+  }
+
+  GlobalTimestamps globalTimestamps() {
+    return globalTimestamps;
+  }
+
+  Scheduler scheduler() {
+    return scheduler;
+  }
+
+  CallThreads threads() {
+    return threads;
+  }
+
+  @Override
+  public void close() {
+    far.values().forEach(RemoteGroup::close);
+  }
+
+  /** Those of the maps that this node has made of all groups. */
+  MapPrefixes prefixes() {
+    return prefixes;
+  }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.shard;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.watch.WatchedGroups;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The groups in which one watch reads. When a range of it goes to another group, nothing is read
+ * beyond that moment before it is known which one.
+ */
+final class WatchedShards implements WatchedGroups {
+
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  private final Shards shards;
+  private final KeyRange range;
+  private List<Shard> watched = List.of();
+  private List<Long> stamps = List.of();
+
+  WatchedShards(Shards shards, KeyRange range) {
+    this.shards = shards;
+    this.range = range;
+  }
+
+  @Override
+  public List<Share> after(long ts) {
+    RouteTable table = shards.table();
+    List<Shard> writers = new ArrayList<>();
+    List<Share> shares = new ArrayList<>();
+    table
+        .writersAfter(range, ts)
+        .forEach(
+            (group, afterTs) -> {
+              Shard shard = shards.get(group);
+              writers.add(shard);
+              shares.add(new Share(shard.store(), afterTs));
+            });
+    stamps = stampsOf(writers); // before the look at what they hold
+    boolean isKnown = table.parts(range).stream().allMatch(part -> isHeld(table, part));
+    watched = isKnown ? writers : List.of();
+    if (!isKnown) {
+      Object unused = shards.catalog().newest(Deadline.after(TIMEOUT));
+    }
+    return isKnown ? shares : List.of();
+  }
+
+  /* By the group itself, and for as long as the table says: if not, the table is an old one. */
+  private boolean isHeld(RouteTable table, RouteTable.Part part) {
+    Shard shard = shards.get(part.group());
+    long since = Math.max(table.since(part.keys()), shard.store().minRetainedTs());
+    return shard.held().areReadable(part.keys(), since);
+  }
+
+  private static List<Long> stampsOf(List<Shard> groups) {
+    return groups.stream().map(shard -> shard.held().stamp()).toList();
+  }
+
+  @Override
+  public boolean areComplete() {
+    return !watched.isEmpty() && stampsOf(watched).equals(stamps);
+  }
+
+  @Override
+  public long reached() {
+    return new ResolvedTimestamp(watched, shards.scheduler()).reached();
+  }
+
+  @Override
+  public CompletableFuture<Long> whenReached(long ts) {
+    if (!watched.isEmpty()) {
+      return new ResolvedTimestamp(watched, shards.scheduler()).whenReached(ts);
+    }
+    CompletableFuture<Long> pause = new CompletableFuture<>();
+    shards.scheduler().later(PAUSE_NANOS, () -> pause.complete(ts));
+    return pause;
+  }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.submit;
+
+import io.kvorum.fsm.ProposalGate;
+import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.protocol.RaftClientReply;
+
+/** The ways into the log, as a replica has them. Any thread; no method blocks or throws. */
+public interface LeaderRoute {
+
+  /** This replica. */
+  String self();
+
+  /** The leader this replica knows of. */
+  Optional<String> leader();
+
+  /** Whether this replica has been elected, ready or not. */
+  boolean isElected();
+
+  /** See {@link GroupServer#propose}. */
+  CompletableFuture<RaftClientReply> propose(ProposalGate command);
+
+  /** See {@link PeerLinks#ask}. */
+  CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request);
+
+  /** The voters that this replica could not reach. */
+  Absence absence();
+
+  /** The other voters, if this node has a replica of the group. */
+  default Set<String> others() {
+    return Set.of();
+  }
+
+  /** The replica's own Raft server, and its connections to the others. */
+  static LeaderRoute of(GroupServer server, PeerLinks peers) {
+    return new LeaderRoute() {
+      @Override
+      public String self() {
+        return server.self();
+      }
+
+      @Override
+      public Optional<String> leader() {
+        return server.leader();
+      }
+
+      @Override
+      public boolean isElected() {
+        return server.isElected();
+      }
+
+      @Override
+      public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+        return server.propose(command);
+      }
+
+      @Override
+      public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
+        return peers.ask(peer, request);
+      }
+
+      @Override
+      public Set<String> others() {
+        return server.others();
+      }
+
+      @Override
+      public Absence absence() {
+        return Absence.of(server.voters(), peers.unreachable());
+      }
+    };
+  }
+}

@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.submit;
+
+import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.apply.AppliedReply;
+import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.observe.EntryTimes;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.exceptions.StateMachineException;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/*
+ * Implementation notes. An entry costs an append, a message to each follower, an fsync shared by few,
+ * and an apply, nearly whatever is in it; so commands that come together travel together. While
+ * nothing is under way a command is proposed at once. Beside one entry a second one is proposed as
+ * soon as it carries as many commands as the first; when an entry completes, whatever has gathered
+ * goes. So few writers never wait for company, and the groups of many grow to a half of them each. A
+ * second entry of any size would nearly always be of the one or two writers who were answered first
+ * when an entry completes, and the rest would wait for it. What fills a group already would gain
+ * nothing by waiting, and does not.
+ *
+ * A command is taken into a group just before the group is proposed. From then on it counts as perhaps
+ * in the log; if the server refuses the group at its gate, it certainly is not.
+ *
+ * A pause serves reads over several groups, see io.kvorum.raft.internal.shard. It begins between two entries.
+ */
+
+/**
+ * Puts commands that come together into one log entry on the leader.
+ *
+ * <p>Invariants: (1) a command is in at most one group at a time; (2) every member is answered once
+ * for each time it was taken; (3) a group of several is no longer than the limit of groups; (4) a
+ * command that the state machine refuses is refused alone.
+ */
+final class ProposalBatcher {
+
+  /**
+   * How many entries are under way at most, but for those that fill a group: one that is being
+   * fsynced, and the next. With more of them the same commands are spread over more fsyncs.
+   */
+  static final int OUTSTANDING = 2;
+
+  private static final int MAX_COMMANDS = 1_024;
+
+  /**
+   * How long a group of several is at most, in use; a longer command goes alone. Just below a MiB,
+   * because an entry becomes one array on every follower, and G1 gives an array that is longer than
+   * its region, which is a MiB in a small heap, a second one for itself.
+   */
+  static final int GROUP_BYTES = 1_000_000;
+
+  private final Function<ProposalGate, CompletableFuture<RaftClientReply>> proposer;
+  private final int maxBytes;
+  private final Consumer<EntryTimes> observer;
+
+  // guarded by this
+  private final ArrayDeque<Member> waiting = new ArrayDeque<>();
+  private long waitingBytes;
+  private int outstanding;
+  private int commandsUnderWay;
+  private boolean proposing; // a thread is at it, and looks again before it leaves
+  private final ArrayDeque<Member> passing = new ArrayDeque<>();
+  private int pauses;
+  private final List<CompletableFuture<@Nullable Void>> quiet = new ArrayList<>();
+
+  /** While there is a pause: what it lets through of all that comes. */
+  private volatile @Nullable Predicate<ByteString> passes;
+
+  /**
+   * @param proposer hands a command to the Raft server; never throws
+   * @param maxBytes of a group of several
+   * @param observer is told the times of each entry that was applied
+   */
+  ProposalBatcher(
+      Function<ProposalGate, CompletableFuture<RaftClientReply>> proposer,
+      int maxBytes,
+      Consumer<EntryTimes> observer) {
+    this.proposer = proposer;
+    this.maxBytes = maxBytes;
+    this.observer = observer;
+  }
+
+  /** A command with one request. Its methods must not block. */
+  interface Member {
+
+    CommandPart command();
+
+    /** When it was submitted, as System.nanoTime. */
+    long begun();
+
+    /**
+     * The command is about to be proposed: from now on it may be in the log.
+     *
+     * @return false: it was given up meanwhile, and is left out
+     */
+    boolean take();
+
+    /**
+     * It is applied.
+     *
+     * @param entry the times of the entry that carried it; null if they are not known
+     */
+    void applied(Reply reply, @Nullable EntryTimes entry);
+
+    /** It is in no log, and was refused for this reason. */
+    void refused(@Nullable Throwable why);
+
+    /** It may be in the log, and may commit. */
+    void lost(@Nullable Throwable why);
+  }
+
+  /** Proposes the command now, or with others when enough have come or an earlier entry is done. */
+  void add(Member member) {
+    Predicate<ByteString> now = passes;
+    boolean isPassing = now != null && now.test(member.command().command());
+    synchronized (this) {
+      if (isPassing) {
+        passing.add(member);
+      } else {
+        waiting.add(member);
+        waitingBytes += sizeOf(member);
+      }
+    }
+    proposeNext();
+  }
+
+  /**
+   * Holds up what comes from now on, until {@link #resume} was called as often as this.
+   *
+   * @param lets tells which of the commands that come are proposed all the same, each by itself
+   * @return completes when what was under way has ended, however it ends
+   */
+  CompletableFuture<@Nullable Void> pause(Predicate<ByteString> lets) {
+    CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    boolean isQuiet;
+    synchronized (this) {
+      passes = lets;
+      pauses++;
+      isQuiet = outstanding == 0;
+      if (!isQuiet) {
+        quiet.add(ended);
+      }
+    }
+    if (isQuiet) {
+      ended.complete(null);
+    }
+    return ended;
+  }
+
+  void resume() {
+    synchronized (this) {
+      pauses--;
+      passes = pauses == 0 ? null : passes;
+    }
+    proposeNext();
+  }
+
+  private static int sizeOf(Member member) {
+    return member.command().mostBytes();
+  }
+
+  private void proposeNext() {
+    synchronized (this) {
+      if (proposing) {
+        return; // from inside, or beside: either would lose the order, and nest without a bound
+      }
+      proposing = true;
+    }
+    List<Member> group = next();
+    while (!group.isEmpty()) {
+      propose(group);
+      group = next();
+    }
+  }
+
+  /* Taken members that fit into one entry; empty when there are none, or they wait for more. */
+  private synchronized List<Member> next() {
+    List<Member> group = nextThatPasses();
+    if (group.isEmpty() && pauses == 0) {
+      group = nextOfAll();
+    }
+    if (group.isEmpty()) {
+      proposing = false;
+    } else {
+      outstanding++;
+      commandsUnderWay += group.size();
+    }
+    return group;
+  }
+
+  private List<Member> nextThatPasses() {
+    while (!passing.isEmpty()) {
+      Member member = passing.remove();
+      if (member.take()) {
+        return List.of(member);
+      }
+    }
+    return List.of();
+  }
+
+  private List<Member> nextOfAll() {
+    List<Member> group = new ArrayList<>();
+    long bytes = 0;
+    boolean ready = isWorthAnEntry();
+    while (ready && !waiting.isEmpty() && group.size() < MAX_COMMANDS) {
+      int size = sizeOf(waiting.element());
+      if (!group.isEmpty() && bytes + size > maxBytes) {
+        break;
+      }
+      Member member = waiting.remove();
+      waitingBytes -= size;
+      if (member.take()) {
+        bytes += size;
+        group.add(member);
+      }
+    }
+    return group;
+  }
+
+  private boolean isWorthAnEntry() {
+    return outstanding == 0
+        || (outstanding < OUTSTANDING && waiting.size() >= commandsUnderWay)
+        || waitingBytes >= maxBytes;
+  }
+
+  private void propose(List<Member> group) {
+    GatedCommand proposal =
+        new GatedCommand(CommandPart.join(group.stream().map(Member::command).toList()));
+    CompletableFuture<Void> unused =
+        proposer
+            .apply(proposal)
+            .handle(
+                (reply, error) -> {
+                  try {
+                    answer(group, proposal, reply, error);
+                  } finally {
+                    done(group.size());
+                  }
+                  return null;
+                });
+  }
+
+  private void done(int commands) {
+    List<CompletableFuture<@Nullable Void>> ended = List.of();
+    synchronized (this) {
+      outstanding--;
+      commandsUnderWay -= commands;
+      if (outstanding == 0 && !quiet.isEmpty()) {
+        ended = List.copyOf(quiet);
+        quiet.clear();
+      }
+    }
+    ended.forEach(future -> future.complete(null));
+    proposeNext();
+  }
+
+  private void answer(
+      List<Member> group,
+      GatedCommand proposal,
+      @Nullable RaftClientReply reply,
+      @Nullable Throwable error) {
+    Throwable trouble = reply == null ? unwrap(error) : reply.getException();
+    if (reply != null && reply.isSuccess()) {
+      EntryTimes times = proposal.times(group.get(0).begun());
+      answer(group, reply, times);
+      if (times != null) {
+        observer.accept(times);
+      }
+    } else if (proposal.passed()) {
+      group.forEach(member -> member.lost(trouble));
+    } else if (trouble instanceof StateMachineException && group.size() > 1) {
+      // One of them is not to the state machine's liking; the others must not suffer for it.
+      synchronized (this) {
+        outstanding += group.size();
+        commandsUnderWay += group.size();
+      }
+      group.forEach(member -> propose(List.of(member)));
+    } else {
+      group.forEach(member -> member.refused(trouble));
+    }
+  }
+
+  private static void answer(
+      List<Member> group, RaftClientReply answer, @Nullable EntryTimes times) {
+    Reply reply;
+    try {
+      reply = ((AppliedReply) answer.getMessage()).reply();
+    } catch (RuntimeException e) {
+      group.forEach(member -> member.lost(e));
+      return;
+    }
+    List<Outcome> outcomes = reply.outcomes();
+    for (int i = 0; i < group.size(); i++) {
+      List<Outcome> own = i < outcomes.size() ? outcomes.subList(i, i + 1) : List.of();
+      group.get(i).applied(new Reply(reply.position(), reply.alreadyApplied(), own), times);
+    }
+  }
+
+  private static @Nullable Throwable unwrap(@Nullable Throwable error) {
+    return error == null ? null : CompletionCause.of(error);
+  }
+}

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.submit;
+
+import io.kvorum.api.DiskFullException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.observe.EntryTimes;
+import io.kvorum.raft.observe.NodeStatistics;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings commands into the log, wherever the leader is. Thread-safe; never blocks for long.
+ *
+ * <p>What is submitted ends, on a thread that must not be held up, with the state machine's reply,
+ * or with one of: UnavailableException (never proposed), OutcomeUnknownException (perhaps
+ * proposed), InvalidArgumentException, DiskFullException when it is the leader's disk,
+ * OverloadedException when it is the leader's load, or what {@link #stop} was given.
+ */
+public final class Submitter {
+
+  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final LeaderRoute route;
+  private final Scheduler scheduler;
+  private final InFlight inFlight;
+  private final InFlight delayed;
+  private final ReserveGate reserve;
+  private final ProposalBatcher groups;
+  private final WriteSessions sessions;
+  private final Turns turns;
+  private final int maxCommandBytes;
+  private final Set<Submission> open = ConcurrentHashMap.newKeySet();
+
+  private final AtomicBoolean looks = new AtomicBoolean();
+
+  private volatile @Nullable Supplier<KvException> stopped;
+
+  /**
+   * @param maxRequests how many commands may be under way
+   * @param maxBytes how many bytes of commands may be under way
+   * @param maxCommandBytes the longest command
+   * @param sessionTimeToLive how long a session lives without a sign of life
+   * @param observer is told the times of each entry that this replica brings through the log
+   */
+  public Submitter(
+      LeaderRoute route,
+      Scheduler scheduler,
+      ReserveGate reserve,
+      int maxRequests,
+      long maxBytes,
+      int maxCommandBytes,
+      Duration sessionTimeToLive,
+      Consumer<EntryTimes> observer) {
+    this.route = route;
+    this.scheduler = scheduler;
+    this.reserve = reserve;
+    this.inFlight = new InFlight(maxRequests, maxBytes);
+    this.delayed = new InFlight(maxRequests, maxBytes);
+    this.groups = new ProposalBatcher(route::propose, ProposalBatcher.GROUP_BYTES, observer);
+    this.sessions =
+        new WriteSessions(this::beside, scheduler, sessionTimeToLive, Ticker.SYSTEM::nanos);
+    this.turns = new Turns(route, scheduler);
+    this.maxCommandBytes = maxCommandBytes;
+  }
+
+  /**
+   * Submits a request that takes effect at most once: it gets a number, and is tried again with it
+   * until its deadline. The reply holds its first outcome, at the position of the entry that
+   * carried it then.
+   *
+   * @param request as {@link io.kvorum.fsm.wire.Commands#request} makes it
+   * @throws InvalidArgumentException if it is too long
+   * @throws io.kvorum.api.DiskFullException if this disk has no room, see {@link ReserveGate}
+   * @throws io.kvorum.api.OverloadedException if too much is under way
+   */
+  public PendingWrite write(ByteString request, Deadline deadline) {
+    return admit(
+        Submission.Kind.NUMBERED, request, request.size() + CommandPart.NUMBER_BYTES, deadline);
+  }
+
+  /**
+   * As {@link #write}, once something has come true. Writes that wait so have the same limits as
+   * those under way, but are counted apart: they must not keep out the writes that need not wait.
+   *
+   * @param condition asked only if the write may wait; must end by the deadline, and not throw
+   * @throws OverloadedException if too much is waiting
+   */
+  public PendingWrite writeAfter(
+      Supplier<CompletableFuture<Void>> condition, ByteString request, Deadline deadline) {
+    delayed.enter(request.size());
+    return new DelayedWrite(
+        condition.get().whenComplete((nothing, error) -> delayed.leave(request.size())),
+        () -> write(request, deadline));
+  }
+
+  /**
+   * Submits a command that does no harm when it is carried out twice, and throws as {@link #write}.
+   */
+  public CompletableFuture<Reply> submit(ByteString command, Deadline deadline) {
+    return admit(Submission.Kind.REPEATABLE, command, command.size(), deadline).reply();
+  }
+
+  /**
+   * Submits a command for another replica, if this one leads; at most once. Throws as {@link
+   * #write}.
+   */
+  public CompletableFuture<Reply> submitHere(ByteString command, Deadline deadline) {
+    try {
+      return admit(Submission.Kind.FORWARDED, command, command.size(), deadline).reply();
+    } catch (OverloadedException | DiskFullException e) {
+      if (Urgency.is(command, request -> true)) {
+        return urgentHere(command, deadline);
+      } else if (e instanceof OverloadedException && Commands.isLease(command)) {
+        return beside(Submission.Kind.FORWARDED, command, deadline);
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Submits a batch of a lease. It is taken while too much is under way, too: a lease has one batch
+   * under way at a time, and loses its locks if that waits.
+   */
+  public CompletableFuture<Reply> lease(ByteString command, Deadline deadline) {
+    return beside(command, deadline);
+  }
+
+  /**
+   * Submits a short command that others wait for, see {@link Urgency}. It is taken while too much
+   * is under way, too, and while the disk is low.
+   */
+  public CompletableFuture<Reply> urgent(ByteString command, Deadline deadline) {
+    return beside(Submission.Kind.URGENT, command, deadline);
+  }
+
+  /** As {@link #urgent}, but only if this replica leads, and at most once. */
+  public CompletableFuture<Reply> urgentHere(ByteString command, Deadline deadline) {
+    return beside(Submission.Kind.FORWARDED_URGENT, command, deadline);
+  }
+
+  private Submission admit(
+      Submission.Kind kind, ByteString content, int commandBytes, Deadline deadline) {
+    if (commandBytes > maxCommandBytes) {
+      throw new InvalidArgumentException(
+          "the write is "
+              + commandBytes
+              + " bytes long as a log entry, allowed are "
+              + maxCommandBytes
+              + "; split it, or raise maxValueBytes on every replica");
+    }
+    Supplier<KvException> reason = stopped;
+    if (reason != null) {
+      throw reason.get();
+    }
+    reserve.check(kind, content);
+    inFlight.enter(commandBytes);
+    return start(new Submission(this, kind, content, deadline, () -> inFlight.leave(commandBytes)));
+  }
+
+  /* The few commands of the sessions themselves: writes wait for them, so they cannot wait too. */
+  private CompletableFuture<Reply> beside(ByteString command, Deadline deadline) {
+    return beside(Submission.Kind.REPEATABLE, command, deadline);
+  }
+
+  private CompletableFuture<Reply> beside(
+      Submission.Kind kind, ByteString command, Deadline deadline) {
+    return start(new Submission(this, kind, command, deadline, () -> {})).reply();
+  }
+
+  private Submission start(Submission submission) {
+    open.add(submission);
+    lookLater();
+    submission.start();
+    Supplier<KvException> reason = stopped;
+    if (reason != null) {
+      submission.stop(reason.get());
+    }
+    return submission;
+  }
+
+  /* Only while something is under way. */
+  private void lookLater() {
+    if (!looks.get() && !looks.getAndSet(true)) {
+      scheduler.later(LOOK_NANOS, this::look);
+    }
+  }
+
+  private void look() {
+    Optional<String> leader = route.leader();
+    open.forEach(submission -> submission.look(leader));
+    looks.set(false); // first: what begins from now on looks to itself
+    if (!open.isEmpty()) {
+      lookLater();
+    }
+  }
+
+  /**
+   * Holds up what this replica would propose as the leader, until {@link #resume}.
+   *
+   * @param passes tells which urgent requests are proposed all the same
+   * @return completes when nothing is under way any more
+   */
+  public CompletableFuture<@Nullable Void> pause(Predicate<Request> passes) {
+    return groups.pause(command -> Urgency.is(command, passes));
+  }
+
+  /** Ends one pause. */
+  public void resume() {
+    groups.resume();
+  }
+
+  /** Refuses everything from now on, and settles what is under way. */
+  public void stop(Supplier<KvException> reason) {
+    stopped = reason;
+    open.forEach(submission -> submission.stop(reason.get()));
+    turns.stop();
+  }
+
+  /** How much is under way, and may be. */
+  public NodeStatistics.InFlight inFlight() {
+    return inFlight.now();
+  }
+
+  /** The sessions of this node. */
+  public WriteSessions sessions() {
+    return sessions;
+  }
+
+  /** The turns of this node's transactions. */
+  public Turns turns() {
+    return turns;
+  }
+
+  LeaderRoute route() {
+    return route;
+  }
+
+  ProposalBatcher groups() {
+    return groups;
+  }
+
+  ReserveGate reserve() {
+    return reserve;
+  }
+
+  Scheduler scheduler() {
+    return scheduler;
+  }
+
+  void settled(Submission submission) {
+    open.remove(submission);
+  }
+}

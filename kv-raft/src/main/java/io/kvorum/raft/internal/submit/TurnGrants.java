@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.submit;
+
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.PeerRequest.Turn.Step;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets nodes take turns on a key. The leader grants them in the order of the requests, from memory.
+ * A grant is advice: the state machine still checks every transaction. So a node goes on without
+ * one when the leader is away, is too old to know turns, or does not answer. Thread-safe; never
+ * blocks.
+ */
+final class TurnGrants {
+
+  /** How long a node waits for a grant. */
+  private static final long PATIENCE_NANOS = 3 * Turns.LONGEST_NANOS;
+
+  /** How long a key counts as contended after a node has lost in its own turn. */
+  private static final long CONTENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final LeaderRoute route;
+  private final Scheduler scheduler;
+
+  /* Changed under the lock of this. */
+  private final Map<ByteString, Requests> requests = new ConcurrentHashMap<>();
+
+  /* The value tells one announcement from the next. */
+  private final Map<ByteString, Object> contended = new ConcurrentHashMap<>();
+
+  /** The requests for one key by their numbers. The first one has the turn. */
+  private static final class Requests {
+    final Map<Long, CompletableFuture<PeerAnswer>> open = new LinkedHashMap<>();
+    @Nullable Future<?> lapse;
+  }
+
+  TurnGrants(LeaderRoute route, Scheduler scheduler) {
+    this.route = route;
+    this.scheduler = scheduler;
+  }
+
+  /** Whether {@link #isWanted} is false for every key. */
+  boolean isQuiet() {
+    return requests.isEmpty() && contended.isEmpty();
+  }
+
+  /** Whether a node is known to want turns on the key. */
+  boolean isWanted(ByteString key) {
+    return requests.containsKey(key) || contended.containsKey(key);
+  }
+
+  /** Completes, and never fails, when this node is to go on. The result ends the turn. */
+  CompletableFuture<Runnable> take(ByteString key) {
+    String leader = route.leader().orElse(route.self());
+    long number = ThreadLocalRandom.current().nextLong();
+    Runnable end = () -> tell(leader, new PeerRequest.Turn(Step.END, number, key));
+    CompletableFuture<Runnable> granted = new CompletableFuture<>();
+    Future<?> late = scheduler.after(PATIENCE_NANOS, () -> granted.complete(end));
+    CompletableFuture<PeerAnswer> unused =
+        ask(leader, new PeerRequest.Turn(Step.TAKE, number, key))
+            .whenComplete(
+                (answer, error) -> {
+                  Turns.cancel(late);
+                  granted.complete(end);
+                });
+    return granted;
+  }
+
+  /** Has the callers of all replicas take turns on the key for a while. */
+  void lostInTurn(ByteString key) {
+    tell(route.leader().orElse(route.self()), new PeerRequest.Turn(Step.LOST, 0, key));
+  }
+
+  private void tell(String node, PeerRequest.Turn request) {
+    CompletableFuture<PeerAnswer> unused = ask(node, request); // a turn also ends by itself
+  }
+
+  private CompletableFuture<PeerAnswer> ask(String node, PeerRequest.Turn request) {
+    return node.equals(route.self()) ? answer(request) : route.ask(node, request);
+  }
+
+  CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request) {
+    ByteString key = request.key();
+    switch (request.step()) {
+      case TAKE -> {
+        return enqueue(key, request.number());
+      }
+      case END -> end(key, request.number());
+      case LOST -> {
+        mark(key);
+        route.others().forEach(node -> tell(node, new PeerRequest.Turn(Step.CONTENDED, 0, key)));
+      }
+      case CONTENDED -> mark(key);
+    }
+    return CompletableFuture.completedFuture(new PeerAnswer.Done());
+  }
+
+  private void mark(ByteString key) {
+    Object announcement = new Object();
+    contended.put(key, announcement);
+    scheduler.later(CONTENDED_NANOS, () -> contended.remove(key, announcement));
+  }
+
+  private synchronized CompletableFuture<PeerAnswer> enqueue(ByteString key, long number) {
+    Requests all = requests.computeIfAbsent(key, k -> new Requests());
+    boolean isFirst = all.open.isEmpty();
+    CompletableFuture<PeerAnswer> grant =
+        all.open.computeIfAbsent(number, n -> new CompletableFuture<>());
+    if (isFirst) {
+      all.lapse = scheduler.after(Turns.LONGEST_NANOS, () -> end(key, number));
+      grant.complete(new PeerAnswer.Done()); // nothing hangs on it yet
+    }
+    return grant;
+  }
+
+  private void end(ByteString key, long number) {
+    CompletableFuture<PeerAnswer> ended;
+    CompletableFuture<PeerAnswer> next = null;
+    synchronized (this) {
+      Requests all = requests.get(key);
+      if (all == null || !all.open.containsKey(number)) {
+        return;
+      }
+      boolean hadTurn = all.open.keySet().iterator().next() == number;
+      ended = all.open.remove(number);
+      if (hadTurn) {
+        Turns.cancel(all.lapse);
+      }
+      if (all.open.isEmpty()) {
+        requests.remove(key);
+      } else if (hadTurn) {
+        long following = all.open.keySet().iterator().next();
+        all.lapse = scheduler.after(Turns.LONGEST_NANOS, () -> end(key, following));
+        next = all.open.get(following);
+      }
+    }
+    grant(ended); // its node has stopped waiting, but every request is answered
+    grant(next);
+  }
+
+  private static void grant(@Nullable CompletableFuture<PeerAnswer> request) {
+    if (request != null) {
+      request.complete(new PeerAnswer.Done());
+    }
+  }
+}

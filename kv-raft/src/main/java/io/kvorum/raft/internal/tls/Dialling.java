@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.tls;
+
+import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a replica begins its connections to others with TLS. While a group changes over, it
+ * begins with TLS and remembers who answers in plain text. Thread-safe.
+ */
+public final class Dialling {
+
+  /** All connections are in plain text. */
+  public static final Dialling PLAIN = new Dialling(null, false);
+
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final @Nullable Tls tls;
+  private final boolean fallsBack;
+  private final Set<String> plain = ConcurrentHashMap.newKeySet();
+  private volatile Runnable changed = () -> {};
+  private volatile long lookedNanos = Ticker.SYSTEM.nanos() - PERIOD_NANOS;
+
+  private Dialling(@Nullable Tls tls, boolean fallsBack) {
+    this.tls = tls;
+    this.fallsBack = fallsBack;
+  }
+
+  /**
+   * Connections with TLS.
+   *
+   * @param fallsBack whether those who cannot do so are talked to in plain text
+   */
+  public static Dialling with(Tls tls, boolean fallsBack) {
+    return new Dialling(tls, fallsBack);
+  }
+
+  /** To be run when {@link #toAll} has changed. */
+  public void onChange(Runnable action) {
+    changed = action;
+  }
+
+  /** For a connection to this address; null for plain text. */
+  public @Nullable SslContext to(String address) {
+    return tls == null || plain.contains(address) ? null : tls.client();
+  }
+
+  /**
+   * For connections that are all alike: with TLS only when nobody is known to lack it. Null for
+   * plain text.
+   */
+  public @Nullable SslContext toAll() {
+    return tls == null || !plain.isEmpty() ? null : tls.client();
+  }
+
+  /** Begins a channel in one of these ways. */
+  public static NettyChannelBuilder begin(NettyChannelBuilder channel, @Nullable SslContext tls) {
+    return tls == null ? channel.usePlaintext() : channel.sslContext(tls);
+  }
+
+  /** Looks after the certificates; to be called every now and then. */
+  public void look() {
+    long now = Ticker.SYSTEM.nanos();
+    if (tls != null && now - lookedNanos > PERIOD_NANOS) {
+      lookedNanos = now;
+      tls.look();
+    }
+  }
+
+  /** Learns from the end of a connection how to begin the next one. */
+  public void ended(String address, boolean withTls, Throwable cause) {
+    if (!fallsBack) {
+      return;
+    }
+    SslContext before = toAll();
+    boolean known =
+        withTls ? answeredInPlainText(cause) && plain.add(address) : plain.remove(address);
+    if (known && before != toAll()) {
+      changed.run();
+    }
+  }
+
+  private static boolean answeredInPlainText(Throwable cause) {
+    for (Throwable t = cause; t != null; t = t.getCause()) {
+      if (t instanceof NotSslRecordException) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.txn;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Commit;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.api.Routes;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.Update;
+import io.kvorum.store.ArgumentChecks;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction over several groups while its body runs: a part in each group that it touches. It
+ * belongs to the thread that made it, see {@link BodyThread}.
+ */
+public final class DistributedTransaction implements Transaction, TransactionView {
+
+  /** Where a transaction reads. */
+  public interface Snapshots {
+
+    /** The store of a group. */
+    CheckpointableStore store(String group);
+
+    /** What may be written there. */
+    ArgumentChecks checks(String group);
+
+    /** The timestamp that it reads at in a group that it has not touched so far; may wait. */
+    long begin(String group);
+
+    /** Whether {@link #begin} has found the newest timestamp of a group, for certain. */
+    boolean isConfirmed(String group);
+
+    /** The timestamp that it reads at in all groups; 0: it reads them at different ones. */
+    long ofAll();
+  }
+
+  private final Routes routes;
+  private final Snapshots snapshots;
+  private final BodyThread thread = new BodyThread();
+  private final SortedMap<String, OpenTransaction> parts = new TreeMap<>();
+  private boolean isMistaken;
+  private @Nullable Consumer<Commit> listener;
+
+  public DistributedTransaction(Routes routes, Snapshots snapshots) {
+    this.routes = routes;
+    this.snapshots = snapshots;
+  }
+
+  /** The parts that have read or written something, by group. */
+  public SortedMap<String, OpenTransaction> parts() {
+    return parts;
+  }
+
+  /** Where it has read. */
+  public Snapshots snapshots() {
+    return snapshots;
+  }
+
+  /** Whether the body was told a timestamp at which it has not read: it must run again. */
+  public boolean isMistaken() {
+    return isMistaken;
+  }
+
+  @Override
+  public Transaction transaction() {
+    return this;
+  }
+
+  private OpenTransaction part(String group) {
+    return parts.computeIfAbsent(
+        group,
+        name ->
+            new OpenTransaction(
+                snapshots.store(name), snapshots.checks(name), snapshots.begin(name), thread));
+  }
+
+  private OpenTransaction partOf(byte[] key) {
+    thread.check();
+    return part(routes.groupOf(key));
+  }
+
+  @Override
+  public long readTimestamp() {
+    isMistaken |= snapshots.ofAll() == 0;
+    return snapshots.ofAll();
+  }
+
+  @Override
+  public byte @Nullable [] get(byte[] key) {
+    ArgumentChecks.readKey(key);
+    return partOf(key).get(key);
+  }
+
+  @Override
+  public List<KeyValue> scan(KeyRange range, int limit) {
+    thread.check();
+    ArgumentChecks.range(range);
+    List<KeyValue> found = new ArrayList<>();
+    for (Routes.Part part : routes.parts(range)) {
+      if (found.size() >= limit) {
+        break;
+      }
+      found.addAll(part(part.group()).scan(part.range(), limit - found.size()));
+    }
+    return found;
+  }
+
+  @Override
+  public void put(byte[] key, byte[] value, long expireAt) {
+    ArgumentChecks.writeKey(key);
+    partOf(key).put(key, value, expireAt);
+  }
+
+  @Override
+  public void put(byte[] key, byte[] value, Duration timeToLive) {
+    ArgumentChecks.writeKey(key);
+    partOf(key).put(key, value, timeToLive);
+  }
+
+  @Override
+  public boolean copy(byte[] from, byte[] to) {
+    ArgumentChecks.readKey(from);
+    ArgumentChecks.writeKey(to);
+    OpenTransaction source = partOf(from);
+    if (source == partOf(to)) {
+      return source.copy(from, to);
+    }
+    try {
+      return Transaction.super.copy(from, to);
+    } catch (LargeValueException e) {
+      throw new InvalidArgumentException(
+          "a large value is copied within its group only, and the two keys belong to "
+              + routes.groupOf(from)
+              + " and "
+              + routes.groupOf(to));
+    }
+  }
+
+  @Override
+  public long expireAt(byte[] key) {
+    ArgumentChecks.readKey(key);
+    return partOf(key).expireAt(key);
+  }
+
+  @Override
+  public boolean update(Update update) {
+    ArgumentChecks.notNull(update, "update");
+    return partOf(update.key()).update(update);
+  }
+
+  @Override
+  public void delete(byte[] key) {
+    ArgumentChecks.writeKey(key);
+    partOf(key).delete(key);
+  }
+
+  @Override
+  public void onCommit(Consumer<Commit> wanted) {
+    thread.check();
+    ArgumentChecks.notNull(wanted, "listener");
+    listener = wanted;
+  }
+
+  @Override
+  public void end() {
+    thread.end();
+  }
+
+  @Override
+  public void checkUnspoilt() {
+    thread.checkUnspoilt();
+  }
+
+  @Override
+  public boolean isReadOnly() {
+    return parts.values().stream().allMatch(OpenTransaction::isReadOnly);
+  }
+
+  @Override
+  public boolean hasListener() {
+    return listener != null;
+  }
+
+  @Override
+  public void committed(Commit commit) {
+    if (listener != null) {
+      listener.accept(commit);
+    }
+  }
+}

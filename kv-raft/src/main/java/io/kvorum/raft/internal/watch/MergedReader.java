@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.watch;
+
+import io.kvorum.api.Change;
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.CommitEvent;
+import io.kvorum.raft.internal.read.ForkCheck;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Walks over the commits of several groups. An event comes once no group can have an earlier one;
+ * commits of different groups with the same timestamp are one event.
+ */
+final class MergedReader implements CommitReader {
+
+  /** A group's own reader, and its next event. */
+  private static final class Source {
+    final CommitReader reader;
+    @Nullable CommitEvent next;
+
+    Source(CommitReader reader) {
+      this.reader = reader;
+    }
+
+    /* Everything of the group up to here is known: it is the next event, or was handed out. */
+    long knownTo() {
+      return next == null ? reader.position() : next.commitTs();
+    }
+  }
+
+  private final WatchedGroups groups;
+  private final WatchedRange range;
+  private final long startTs;
+  private final IdentityHashMap<CheckpointableStore, ForkCheck> forks = new IdentityHashMap<>();
+  private List<Source> sources = List.of();
+  private long position;
+
+  MergedReader(WatchedGroups groups, WatchedRange range, long afterTs) {
+    this.groups = groups;
+    this.range = range;
+    this.startTs = afterTs;
+    this.position = afterTs;
+  }
+
+  @Override
+  public long position() {
+    return position;
+  }
+
+  @Override
+  public @Nullable CommitEvent next(long wanted) {
+    if (sources.isEmpty()) {
+      sources = groups.after(position).stream().map(this::open).toList();
+    }
+    for (Source source : sources) {
+      if (source.next == null) {
+        source.next = source.reader.next(wanted);
+      }
+    }
+    if (!groups.areComplete()) { // after the pages: what they lack was committed later
+      release();
+      return null;
+    }
+    long known = sources.stream().mapToLong(Source::knownTo).min().orElse(position);
+    List<Change> changes = new ArrayList<>();
+    for (Source source : sources) {
+      CommitEvent event = source.next;
+      if (event != null && event.commitTs() == known) {
+        changes.addAll(event.changes());
+        source.next = null;
+      }
+    }
+    position = Math.max(position, known);
+    return changes.isEmpty() ? null : new CommitEvent(known, changes);
+  }
+
+  /* A group that took its keys after the start has no say on the start. */
+  private Source open(WatchedGroups.Share share) {
+    ForkCheck check = forks.computeIfAbsent(share.store(), ForkCheck::new);
+    long checked = share.afterTs() == startTs ? startTs : 0;
+    return new Source(
+        new EventReader(share.store(), groups::reached, range, share.afterTs(), check, checked));
+  }
+
+  /** Whether a group must come further before anything can be handed out. */
+  @Override
+  public boolean isAtEnd() {
+    return sources.stream().allMatch(source -> source.next != null || source.reader.isAtEnd());
+  }
+
+  @Override
+  public void release() {
+    sources = List.of();
+  }
+}

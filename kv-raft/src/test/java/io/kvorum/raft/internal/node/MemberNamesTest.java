@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.InvalidArgumentException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class MemberNamesTest {
+
+  @Test
+  void twoNamesOfOneAddressAreRefused() {
+    assertThatThrownBy(() -> check("n1=localhost:7201,n2=127.0.0.1:7201,n3=127.0.0.1:7203"))
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContainingAll("n1 at localhost:7201", "n2 at 127.0.0.1:7201", "same address");
+    assertThatThrownBy(() -> check("n1=a:7201,n2=b:7202,n3=c:7202"))
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContainingAll("n2 at b:7202", "n3 at c:7202", "10.0.0.2:7202");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "n1=a:7201,n2=b:7201,n3=unknown:7201",
+        "n1=b:7201,n2=c:7202",
+        "n1=unknown:7201,n2=unheard:7201"
+      })
+  void othersAreNot(String group) {
+    assertThatCode(() -> check(group)).doesNotThrowAnyException();
+  }
+
+  private static void check(String group) {
+    Map<String, byte[]> known =
+        Map.of(
+            "localhost", new byte[] {127, 0, 0, 1},
+            "127.0.0.1", new byte[] {127, 0, 0, 1},
+            "a", new byte[] {10, 0, 0, 1},
+            "b", new byte[] {10, 0, 0, 2},
+            "c", new byte[] {10, 0, 0, 2});
+    MemberNames.check(
+        "n1",
+        List.copyOf(Member.group(group).values()),
+        host -> {
+          byte[] address = known.get(host);
+          if (address == null) {
+            throw new UnknownHostException(host);
+          }
+          return new InetAddress[] {InetAddress.getByAddress(address)};
+        });
+  }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.RaftBatch;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.UpgradeIncompleteException;
+import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.interpret.Interpreter;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.rules.ShortTimeout;
+import io.kvorum.store.memory.InMemoryMvccStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(30)
+final class GroupLevelTest {
+
+  private static final Duration SOON = Duration.ofMillis(400);
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final PeerAnswer FIRST_RELEASE = new PeerAnswer.Refused(Refusal.INVALID, "?");
+  private static final PeerAnswer THIS_RELEASE = new PeerAnswer.Clock(0, FeatureLevel.NEWEST);
+
+  private final CheckpointableStore store = InMemoryMvccStore.create(StoreOptions.defaults());
+  private final Scheduler scheduler = new Scheduler("n1");
+  private final Map<String, CompletableFuture<PeerAnswer>> others = new ConcurrentHashMap<>();
+  private final GroupLevel level =
+      new GroupLevel(
+          () -> FeatureLevel.of(store),
+          others::keySet,
+          (peer, question) -> answerOf(peer),
+          this::raise,
+          scheduler);
+
+  @AfterEach
+  void close() {
+    scheduler.close();
+    store.close();
+  }
+
+  private void answers(String peer, PeerAnswer answer) {
+    others.put(peer, CompletableFuture.completedFuture(answer));
+  }
+
+  private CompletableFuture<PeerAnswer> answerOf(String peer) {
+    return Objects.requireNonNull(others.get(peer)).copy();
+  }
+
+  private CompletableFuture<?> raise(int to) {
+    LogPosition next = new LogPosition(1, store.appliedPosition().index() + 1);
+    try (RaftBatch batch = store.openRaftBatch()) {
+      assertThat(
+              new Interpreter(batch)
+                  .interpret(next, new Command(0, List.of(new Request.RaiseLevel(to)))))
+          .hasSize(1);
+      batch.commit(next);
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+
+  private void reach(Duration timeout) {
+    assertThat(level.reach(2, Deadline.after(timeout))).succeedsWithin(PATIENCE);
+  }
+
+  @Test
+  void isRaisedOnceAllMembersCan() {
+    answers("n2", THIS_RELEASE);
+    answers("n3", FIRST_RELEASE);
+    others.put("n4", CompletableFuture.failedFuture(new IOException("away")));
+    level.start();
+    assertThat(
+            ShortTimeout.failure(
+                timeout -> level.reach(2, Deadline.after(timeout)).join(), "n3 runs version 0.1"))
+        .cause()
+        .isInstanceOfSatisfying(
+            UpgradeIncompleteException.class,
+            e -> assertThat(e.members()).containsExactly("n3", "n4"))
+        .hasMessageContaining("n3 runs version 0.1, n4 does not answer");
+    assertThat(FeatureLevel.of(store)).isEqualTo(FeatureLevel.FIRST);
+
+    answers("n3", THIS_RELEASE);
+    answers("n4", THIS_RELEASE);
+    reach(PATIENCE);
+    assertThat(FeatureLevel.of(store)).isEqualTo(FeatureLevel.NEWEST);
+  }
+
+  @Test
+  void blamesNobodyWhenAllCanAndNobodyLeads() {
+    assertThat(level.has(1)).isTrue();
+    assertThatThrownBy(() -> level.reach(2, Deadline.after(SOON)).join())
+        .hasCauseInstanceOf(UnavailableException.class);
+    level.start();
+    reach(PATIENCE);
+  }
+}

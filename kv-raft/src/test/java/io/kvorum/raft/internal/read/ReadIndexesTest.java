@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.rpc.Refusal;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** When the question of a follower spares a round. The leader is a, in term 7. */
+class ReadIndexesTest {
+
+  private static final Set<String> THREE = Set.of("a", "b", "c");
+  private static final Set<String> FOUR = Set.of("a", "b", "c", "d");
+
+  @Test
+  void aVoterOfThreeConfirmsUnlessItIsInALaterTermOrTellsNone() {
+    Voters voters = new Voters(THREE, Set.of());
+    assertThat(confirms("b", OptionalLong.of(7), voters)).isTrue();
+    assertThat(confirms("b", OptionalLong.of(6), voters)).isTrue();
+    assertThat(confirms("b", OptionalLong.of(8), voters)).isFalse();
+    assertThat(confirms("b", OptionalLong.empty(), voters)).isFalse();
+  }
+
+  @Test
+  void twoThatAreNoMajorityConfirmNothing() {
+    OptionalLong term = OptionalLong.of(7);
+    assertThat(confirms("a", term, new Voters(THREE, Set.of()))).isFalse();
+    assertThat(confirms("d", term, new Voters(THREE, Set.of()))).isFalse();
+    assertThat(confirms("b", term, new Voters(FOUR, Set.of()))).isFalse();
+    assertThat(confirms("b", term, new Voters(THREE, FOUR))).isFalse();
+  }
+
+  @Test
+  void aLeaderOfTheFirstReleaseIsAskedAsItUnderstands() {
+    PeerRequest understood = new PeerRequest.ReadIndex("b", 100, true);
+    CompletableFuture<PeerAnswer> answer =
+        ReadIndexes.ask(
+            request ->
+                CompletableFuture.completedFuture(
+                    request.equals(understood)
+                        ? new PeerAnswer.Index(5)
+                        : new PeerAnswer.Refused(Refusal.INVALID, "unknown kind")),
+            new PeerRequest.ReadIndex("b", 100, true, OptionalLong.of(7)));
+    assertThat(answer).isCompletedWithValue(new PeerAnswer.Index(5));
+  }
+
+  private static boolean confirms(String asker, OptionalLong term, Voters voters) {
+    return ReadIndexes.confirms(new PeerRequest.ReadIndex(asker, 100, false, term), "a", 7, voters);
+  }
+}

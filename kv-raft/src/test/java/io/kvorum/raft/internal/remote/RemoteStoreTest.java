@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.RecordCursor;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tool.Parts;
+import io.kvorum.rules.ShortTimeout;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A group without end, which sends one entry at a time. */
+@Timeout(30)
+final class RemoteStoreTest {
+
+  private static final long TS = 3;
+
+  private final Scheduler scheduler = new Scheduler("n4");
+  private final AtomicInteger asked = new AtomicInteger();
+  private final RemoteStore store =
+      new RemoteStore(ThreeMembers.that(this::answer, scheduler), Duration.ofSeconds(20));
+
+  @AfterEach
+  void close() {
+    scheduler.close();
+  }
+
+  private CompletableFuture<ByteString> answer(String member, ByteString question) {
+    byte[] key = ByteBuffer.allocate(4).putInt(asked.incrementAndGet()).array();
+    Parts.Writer answer = Problem.none().bytes(key).bytes(key);
+    if (question.byteAt(0) == Question.SCAN.begin().message().byteAt(0)) {
+      answer.number(TS).number(0).number(-1).number(0);
+    }
+    return CompletableFuture.supplyAsync(
+        answer::message, CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS));
+  }
+
+  @Test
+  void allPagesOfAScanShareTheDeadlineOfTheCall() {
+    ShortTimeout.untilEnough(
+        timeout -> {
+          asked.set(0);
+          CheckpointableStore ofCall = store.until(Deadline.after(timeout));
+          assertThatThrownBy(() -> ofCall.scanAt(KeyRange.all(), Integer.MAX_VALUE, TS))
+              .isInstanceOf(UnavailableException.class);
+          assertThatThrownBy(() -> ofCall.scanRecords(KeyRange.all(), Integer.MAX_VALUE))
+              .isInstanceOf(UnavailableException.class);
+          return asked.get() > 1;
+        });
+  }
+
+  @Test
+  void whatACallHasOpenedLivesLonger() {
+    ShortTimeout.untilEnough(this::opensAndReadsLater);
+  }
+
+  private boolean opensAndReadsLater(Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
+    boolean isOpen = false;
+    CheckpointableStore ofCall = store.until(deadline);
+    try (MvccCursor cursor = ofCall.openCursor(KeyRange.all(), TS, false);
+        RecordCursor records = ofCall.openRecords(KeyRange.all())) {
+      isOpen = true;
+      await().until(deadline::hasPassed);
+      for (int step = 0; step < 3; step++) {
+        assertThat(cursor.next()).isTrue();
+        assertThat(records.next()).isTrue();
+      }
+      assertThatThrownBy(() -> ofCall.openRecords(KeyRange.all()))
+          .isInstanceOf(UnavailableException.class);
+    } catch (UnavailableException e) {
+      if (isOpen) {
+        throw e;
+      }
+    }
+    return isOpen;
+  }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.remote;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Serving;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** The members n1, n2 and n3 of a group, of which n1 leads, as n4 sees them. */
+final class ThreeMembers {
+
+  private static final List<String> NAMES = List.of("n1", "n2", "n3");
+
+  private ThreeMembers() {}
+
+  /**
+   * @param answers what a member answers to a question
+   */
+  static Failover that(
+      BiFunction<String, ByteString, CompletableFuture<ByteString>> answers, Scheduler scheduler) {
+    BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links =
+        (member, request) ->
+            request instanceof PeerRequest.Call call
+                ? answers.apply(member, call.content()).thenApply(PeerAnswer.Result::new)
+                : CompletableFuture.completedFuture(asSeenBy(member));
+    return new Failover(
+        new LeaderCache(links, () -> Set.copyOf(NAMES), scheduler),
+        links,
+        scheduler,
+        new Serving("n4", new Activity()));
+  }
+
+  private static PeerAnswer asSeenBy(String self) {
+    TreeMap<String, GroupMember> all = new TreeMap<>();
+    for (String name : NAMES) {
+      all.put(
+          name,
+          new GroupMember(
+              name,
+              name + ":1",
+              GroupMember.Role.VOTER,
+              name.equals("n1"),
+              true,
+              OptionalLong.empty(),
+              Optional.empty()));
+    }
+    return new PeerAnswer.Members(new UUID(0, 0), self, 1, all);
+  }
+}

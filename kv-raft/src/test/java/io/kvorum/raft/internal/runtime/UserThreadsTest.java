@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(120)
+class UserThreadsTest {
+
+  private static final int FEW = 4;
+  private static final int WAITING = 60;
+
+  @Test
+  void theyGrowWhileTasksWaitAndShrinkThoughTasksGoOnComing() {
+    try (Scheduler scheduler = new Scheduler("test")) {
+      UserThreads threads = new UserThreads("test", FEW, 100, scheduler);
+      for (int round = 0; round < 2; round++) {
+        CountDownLatch all = new CountDownLatch(WAITING);
+        for (int i = 0; i < WAITING; i++) {
+          threads.execute(
+              () -> {
+                all.countDown();
+                Waits.forever(all);
+              });
+        }
+        Waits.forever(all);
+        assertThat(threads.getPoolSize()).isGreaterThanOrEqualTo(WAITING);
+        Awaitility.await()
+            .pollInterval(Duration.ofMillis(1))
+            .atMost(Duration.ofSeconds(60))
+            .until(
+                () -> {
+                  for (int i = 0; i < 2 * FEW; i++) {
+                    threads.execute(() -> {});
+                  }
+                  return threads.getPoolSize() <= 2 * FEW;
+                });
+      }
+      threads.shutdown();
+    }
+  }
+
+  private static final class Waits {
+    static void forever(CountDownLatch latch) {
+      try {
+        latch.await();
+      } catch (InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    }
+  }
+}
