@@ -570,8 +570,8 @@ public final class KvNode implements AutoCloseable {
      * Tells where the other members are reached, for example from a service registry. It is asked
      * for each member by name, once a second, in a thread of its own, and may block. While it
      * returns nothing, the last known address counts, at first that of {@link #group}. Host names
-     * need no lookup: they are resolved anew at each connection. A replica that starts with another
-     * address tells it to the others by itself.
+     * need no lookup: each new connection asks the JVM, which caches its answers. A replica that
+     * starts with another address tells it to the others by itself.
      */
     default Builder addresses(Function<String, Optional<String>> lookup) {
       throw new UnsupportedOperationException("this builder looks up no addresses");

@@ -6,8 +6,10 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.interpret.InterpreterLimits;
+import io.kvorum.raft.internal.clock.MovableClock;
 import io.kvorum.raft.internal.node.Bootstrap;
 import io.kvorum.raft.internal.node.DataDirectory;
 import io.kvorum.raft.internal.node.Member;
@@ -39,7 +41,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Collects and checks the description of a replica. */
-final class NodeBuilder implements KvNode.Builder {
+final class NodeBuilder implements KvNode.Builder, MovableClock {
 
   static final String DEFAULT_ID = "n1";
   private static final String DEFAULT_CLUSTER = "kvorum";
@@ -79,6 +81,7 @@ final class NodeBuilder implements KvNode.Builder {
   private Duration sessionTimeToLive = Duration.ofHours(1);
   private Duration uploadTimeToLive = Duration.ofMinutes(10);
   private LongSupplier epochMillis = Ticker.SYSTEM::epochMillis;
+  private SkippedTime skipped = new SkippedTime();
   private UnaryOperator<LeaderRoute> route = UnaryOperator.identity();
   private boolean insecureTransport;
   private Transport transport = Transport.PLAIN;
@@ -286,6 +289,11 @@ final class NodeBuilder implements KvNode.Builder {
     return this;
   }
 
+  @Override
+  public void moveClockBy(SkippedTime time) {
+    skipped = time;
+  }
+
   /** For tests: tells what is left on the disk. */
   NodeBuilder freeBytes(LongSupplier reading) {
     freeBytes = reading;
@@ -399,6 +407,7 @@ final class NodeBuilder implements KvNode.Builder {
         sessionTimeToLive,
         uploadTimeToLive,
         epochMillis,
+        skipped,
         route,
         seeds.isEmpty() ? join : seeds,
         bootstrap(self, members.size()),

@@ -54,6 +54,9 @@ public interface LeaseLog {
   /** Whether the replica has closed or failed, so that no batch will be carried out any more. */
   boolean hasStopped();
 
+  /** What a test has skipped of the time of this node. */
+  SkippedTime skippedTime();
+
   /** Counts and logs a loss. */
   void lost(Loss loss, String details);
 }

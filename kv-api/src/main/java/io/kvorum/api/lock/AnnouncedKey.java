@@ -27,7 +27,7 @@ final class AnnouncedKey extends Entry {
   private @Nullable AnnouncedKey predecessor;
   private boolean isWritten;
   private boolean isChecking;
-  private long checked = begun;
+  private long checked;
 
   /**
    * @param newest the entry that the lease has begun last for each key
@@ -36,6 +36,7 @@ final class AnnouncedKey extends Entry {
     super(keeper);
     this.bytes = bytes;
     this.newest = newest;
+    this.checked = keeper.now();
   }
 
   private ByteBuffer key() {
@@ -132,7 +133,7 @@ final class AnnouncedKey extends Entry {
 
   private void found(byte @Nullable [] value, @Nullable Throwable error) {
     isChecking = false;
-    checked = System.nanoTime();
+    checked = keeper.now();
     boolean differs =
         error == null
             ? !Arrays.equals(value, bytes.value())

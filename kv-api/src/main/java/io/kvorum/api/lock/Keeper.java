@@ -12,6 +12,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.LeaseLog.Loss;
 import io.kvorum.api.internal.LeaseStep;
+import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.api.internal.StepResult;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 
 /** Keeps the entries of one lease in the store: routes their steps, repeats them, and renews. */
-final class Keeper {
+final class Keeper implements SkippedTime.Renewer {
 
   private static final int RENEWALS_PER_LIFE = 3;
   private static final int TICKS_PER_LIFE = 20;
@@ -61,6 +62,7 @@ final class Keeper {
   private final @Nullable Duration timeout;
 
   private final @Nullable LeaseLog log;
+  private final SkippedTime skipped;
   private final long tickNanos;
   private final ScheduledThreadPoolExecutor thread;
   private final TransactionChannel transactions;
@@ -88,12 +90,14 @@ final class Keeper {
     this.timeToLive = timeToLive;
     this.log = source == null ? null : source.leaseLog();
     this.timeout = source == null ? null : source.timeout();
+    this.skipped = log == null ? new SkippedTime() : log.skippedTime();
     this.handovers = Handovers.of(log);
     this.tickNanos = Math.min(timeToLive.toNanos() / TICKS_PER_LIFE, LONGEST_TICK_NANOS);
     this.thread = new ScheduledThreadPoolExecutor(1, Lease.daemons("kvorum-lease"));
     thread.setRemoveOnCancelPolicy(true);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.transactions = new TransactionChannel(this, kv);
+    skipped.add(this);
     var unused = later(tickNanos, this::tick);
   }
 
@@ -221,7 +225,7 @@ final class Keeper {
   LeaseStep stepOf(Entry entry) {
     entry.isUnderWay = true;
     entry.wantsMore = false;
-    entry.sent = System.nanoTime();
+    entry.sent = now();
     return entry.isLeaving ? entry.leave() : entry.stay();
   }
 
@@ -328,7 +332,34 @@ final class Keeper {
 
   private void tick() {
     var unused = later(tickNanos, this::tick);
-    long now = System.nanoTime();
+    look(now());
+  }
+
+  /** The clock of renewals and validities, in nanoseconds. Any thread. */
+  long now() {
+    return System.nanoTime() + skipped.nanos();
+  }
+
+  @Override
+  public CompletableFuture<Void> renewNow() {
+    CompletableFuture<Void> settled = new CompletableFuture<>();
+    run(() -> settle(now() + timeToLive.toNanos(), settled)); // by then every renewal is due
+    return settled.applyToEither(closed, nothing -> null);
+  }
+
+  private void settle(long now, CompletableFuture<Void> settled) {
+    look(now);
+    boolean isBusy =
+        groups.values().stream().anyMatch(LogChannel::isUnderWay)
+            || entries.values().stream().anyMatch(entry -> entry.isSending);
+    if (isBusy && !hasStopped()) {
+      var unused = later(FIRST_BACKOFF_NANOS, () -> settle(now(), settled));
+    } else {
+      settled.complete(null);
+    }
+  }
+
+  private void look(long now) {
     Set<LogChannel> inUse = new HashSet<>();
     for (Entry entry : List.copyOf(entries.values())) {
       if (!entry.isLeaving) {
@@ -459,6 +490,7 @@ final class Keeper {
 
   private void stop() {
     groups.values().forEach(LogChannel::endEmpty);
+    skipped.remove(this);
     thread.shutdown();
     List.copyOf(entries.values()).forEach(this::remove);
     handovers.rest();

@@ -38,7 +38,7 @@ final class LogChannel implements Channel {
   private final Deque<Entry> queue = new ArrayDeque<>();
 
   private UUID lease = UUID.randomUUID();
-  private Validity validity = new Validity();
+  private Validity validity;
   private long sequence;
   private long acknowledged;
   private long confirmedSent;
@@ -52,6 +52,7 @@ final class LogChannel implements Channel {
     this.keeper = keeper;
     this.log = log;
     this.group = group;
+    this.validity = new Validity(keeper::now);
     Duration half = keeper.timeToLive.dividedBy(2);
     this.timeout = Collections.min(List.of(Collections.max(List.of(half, SHORTEST)), LONGEST));
   }
@@ -70,6 +71,10 @@ final class LogChannel implements Channel {
       wantsRenewal = true;
       send();
     }
+  }
+
+  boolean isUnderWay() {
+    return isUnderWay;
   }
 
   /** Ends a lease that has no entries here any more. If that fails, its record expires. */
@@ -107,7 +112,7 @@ final class LogChannel implements Channel {
       return;
     }
     LeaseBatch batch = batch(steps, ends);
-    long sent = System.nanoTime();
+    long sent = keeper.now();
     isUnderWay = true;
     wantsRenewal = false;
     addsNothing = false;
@@ -249,7 +254,7 @@ final class LogChannel implements Channel {
   /* The id of a lease that has ended is not used again. */
   private void beginAnew() {
     lease = UUID.randomUUID();
-    validity = new Validity();
+    validity = new Validity(keeper::now);
     acknowledged = 0;
   }
 }

@@ -96,7 +96,7 @@ final class TransactionChannel implements Channel {
                 () ->
                     store.transactAsync(
                         tx -> {
-                          begun.set(System.nanoTime());
+                          begun.set(keeper.now());
                           tx.onCommit(commit -> commitTs.set(commit.timestamp()));
                           List<StepResult> results = new ArrayList<>();
                           for (int i = 0; i < steps.size(); i++) {
@@ -145,7 +145,7 @@ final class TransactionChannel implements Channel {
 
   private void answered(
       List<Entry> entries, List<LeaseStep> steps, List<StepResult> results, long begun, long ts) {
-    Validity validity = new Validity().renewed(begun, keeper.timeToLive, ts);
+    Validity validity = new Validity(keeper::now).renewed(begun, keeper.timeToLive, ts);
     for (int i = 0; i < entries.size(); i++) {
       StepResult result = results.get(i);
       if (result.kind() == Kind.HELD) {

@@ -2,6 +2,7 @@
 package io.kvorum.api.lock;
 
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /**
  * Until when some entries are certainly in the store, by this process's monotonic clock. That is
@@ -10,16 +11,18 @@ import java.time.Duration;
  */
 final class Validity {
 
+  private final LongSupplier clock;
   private volatile long until;
   private volatile long commitTs;
 
   /** One that is over. */
-  Validity() {
-    this.until = System.nanoTime();
+  Validity(LongSupplier clock) {
+    this.clock = clock;
+    this.until = clock.getAsLong();
   }
 
   /**
-   * @param sent {@code System.nanoTime()} before the renewal
+   * @param sent {@link Keeper#now} before the renewal
    */
   Validity renewed(long sent, Duration timeToLive, long renewalTs) {
     until = sent + timeToLive.toNanos() / 4 * 3;
@@ -28,7 +31,7 @@ final class Validity {
   }
 
   boolean lasts() {
-    return until - System.nanoTime() > 0;
+    return until - clock.getAsLong() > 0;
   }
 
   /** Of the last renewal, whose answer told all that had happened to the entries. */
@@ -38,7 +41,7 @@ final class Validity {
 
   /** A copy that later renewals do not extend. */
   Validity frozen() {
-    Validity copy = new Validity();
+    Validity copy = new Validity(clock);
     copy.until = until;
     copy.commitTs = commitTs;
     return copy;

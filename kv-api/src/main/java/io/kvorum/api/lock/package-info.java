@@ -26,6 +26,8 @@
  *   kvorum.lock/queue/ lock since id   -> holder timeToLiveMillis
  * </pre>
  *
+ * <p>The Spring Boot starter keeps the locks of ShedLock below {@code kvorum.lock/shedlock/}.
+ *
  * <p>The state machine writes these keys and announced ones, and deletes them with their lease.
  * Where it cannot, the lease writes the same keys in transactions, each with a time to live, and
  * hands them to the state machine as soon as it can. That is so while a member runs release 0.2,

@@ -5,6 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.LeaseBatch;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.LeaseReply;
+import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.health.LostLeases;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Serving;
@@ -24,25 +25,29 @@ public final class StoreLeases implements LeaseLog {
   private final String replica;
   private final Serving serving;
   private final LostLeases losses;
+  private final SkippedTime skipped;
   private final Object store;
   private final Function<KeyRange, List<String>> routes;
   private final Function<String, GroupWrites> groups;
 
   /** Of one group. */
-  public StoreLeases(String replica, Serving serving, LostLeases losses, GroupWrites writes) {
-    this(replica, serving, losses, writes, keys -> List.of(ONLY_GROUP), group -> writes);
+  public StoreLeases(
+      String replica, Serving serving, LostLeases losses, SkippedTime skipped, GroupWrites writes) {
+    this(replica, serving, losses, skipped, writes, keys -> List.of(ONLY_GROUP), group -> writes);
   }
 
   private StoreLeases(
       String replica,
       Serving serving,
       LostLeases losses,
+      SkippedTime skipped,
       Object store,
       Function<KeyRange, List<String>> routes,
       Function<String, GroupWrites> groups) {
     this.replica = replica;
     this.serving = serving;
     this.losses = losses;
+    this.skipped = skipped;
     this.store = store;
     this.routes = routes;
     this.groups = groups;
@@ -58,7 +63,7 @@ public final class StoreLeases implements LeaseLog {
       Object sharded,
       Function<KeyRange, List<String>> groupsOf,
       Function<String, GroupWrites> writesOf) {
-    return new StoreLeases(replica, serving, losses, sharded, groupsOf, writesOf);
+    return new StoreLeases(replica, serving, losses, skipped, sharded, groupsOf, writesOf);
   }
 
   @Override
@@ -90,6 +95,11 @@ public final class StoreLeases implements LeaseLog {
   @Override
   public boolean hasStopped() {
     return serving.isClosing() || serving.failure().isPresent();
+  }
+
+  @Override
+  public SkippedTime skippedTime() {
+    return skipped;
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.clock;
 
+import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,6 +34,9 @@ public final class GroupClock {
   private final String self;
   private final LongSupplier epochMillis;
   private final LongSupplier nanoTime;
+
+  /** Counts for the log only. The clocks are compared without it, so it is no jump to them. */
+  private final SkippedTime skipped;
 
   /* Written under this, by every comparison. */
   private volatile Reading agreed;
@@ -70,11 +74,12 @@ public final class GroupClock {
    * @param self this replica
    * @param epochMillis this host's clock, as System.currentTimeMillis
    */
-  public GroupClock(String self, LongSupplier epochMillis) {
-    this(self, epochMillis, Ticker.SYSTEM::nanos);
+  public GroupClock(String self, LongSupplier epochMillis, SkippedTime skipped) {
+    this(self, epochMillis, Ticker.SYSTEM::nanos, skipped);
   }
 
-  GroupClock(String self, LongSupplier epochMillis, LongSupplier nanoTime) {
+  GroupClock(String self, LongSupplier epochMillis, LongSupplier nanoTime, SkippedTime skipped) {
+    this.skipped = skipped;
     this.self = self;
     this.epochMillis = epochMillis;
     this.nanoTime = nanoTime;
@@ -86,7 +91,11 @@ public final class GroupClock {
     long now = nanoTime.getAsLong();
     long time = clocksAt(now);
     Reading log = logAhead;
-    return log == null ? time : Math.max(time, log.slowedAt(now));
+    return skippedMillis() + (log == null ? time : Math.max(time, log.slowedAt(now)));
+  }
+
+  private long skippedMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(skipped.nanos());
   }
 
   private long clocksAt(long now) {
@@ -100,7 +109,8 @@ public final class GroupClock {
    * one was wrong before, it can only wait for them; but it must not stand still, or nothing would
    * expire.
    */
-  public synchronized void logIsAt(long millis) {
+  public synchronized void logIsAt(long logMillis) {
+    long millis = logMillis - skippedMillis();
     long now = nanoTime.getAsLong();
     long time = clocksAt(now);
     Reading log = logAhead;

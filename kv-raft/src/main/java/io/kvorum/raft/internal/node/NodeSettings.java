@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.checkpoint.LogTail;
 import io.kvorum.raft.internal.log.BoundedTail;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param sessionTimeToLive how long a session of the node lives without a sign of life
  * @param uploadTimeToLive how long a value that is written in parts lives without progress
  * @param epochMillis this host's clock
+ * @param skipped by how much a test has moved the clock
  * @param join addresses of members of a running group that takes this replica in; empty when it is
  *     one from the start
  * @param listener of the user; null: none
@@ -62,6 +64,7 @@ public record NodeSettings(
     Duration sessionTimeToLive,
     Duration uploadTimeToLive,
     LongSupplier epochMillis,
+    SkippedTime skipped,
     UnaryOperator<LeaderRoute> route,
     List<String> join,
     Bootstrap bootstrap,
@@ -187,6 +190,7 @@ public record NodeSettings(
         sessionTimeToLive,
         uploadTimeToLive,
         epochMillis,
+        skipped,
         route,
         toJoin,
         Bootstrap.NAMED,
@@ -221,6 +225,7 @@ public record NodeSettings(
         sessionTimeToLive,
         uploadTimeToLive,
         epochMillis,
+        skipped,
         route,
         toJoin,
         how,

@@ -140,7 +140,12 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
             writes,
             transactions,
             new GroupOutcomes(store::until, submitter, this, host.threads(), serving),
-            new StoreLeases(host.id(), serving, first.state().observation().lostLeases(), writes),
+            new StoreLeases(
+                host.id(),
+                serving,
+                first.state().observation().lostLeases(),
+                settings.skipped(),
+                writes),
             first.watches(),
             host.threads(),
             times,

@@ -332,7 +332,8 @@ public final class Replica {
         writes,
         new Transactions(backend, threads, observation.counts()),
         new GroupOutcomes(call -> state.store(), submitter, readTimestamps, threads, serving),
-        new StoreLeases(host.id(), serving, observation.lostLeases(), writes),
+        new StoreLeases(
+            host.id(), serving, observation.lostLeases(), host.settings().skipped(), writes),
         watches,
         threads,
         observation.times(),

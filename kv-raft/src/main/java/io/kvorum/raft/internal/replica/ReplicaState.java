@@ -56,7 +56,7 @@ public record ReplicaState(
     RaftLogTail.Result log = RaftLogTail.check(logDir, settings.maxEntryBytes());
     Serving serving = new Serving(host.id(), host.blobs().activity());
     AppliedWaiters applied = new AppliedWaiters(store.appliedPosition(), store.lastCommitTs());
-    GroupClock clock = new GroupClock(host.id(), settings.epochMillis());
+    GroupClock clock = new GroupClock(host.id(), settings.epochMillis(), settings.skipped());
     Observation observation = new Observation();
     ReplicaEvents events =
         new ReplicaEvents(

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.clock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.rpc.Refusal;
 import java.io.IOException;
@@ -26,7 +27,7 @@ final class ClockQuestionsTest {
   @Test
   void asksAgainOnlyThoseThatHaveNotAnswered() {
     List<String> asked = new ArrayList<>();
-    GroupClock clock = new GroupClock("n1", () -> HOUR);
+    GroupClock clock = new GroupClock("n1", () -> HOUR, new SkippedTime());
     ClockQuestions questions =
         new ClockQuestions(
             clock,

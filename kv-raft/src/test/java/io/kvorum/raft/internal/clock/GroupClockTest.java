@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.clock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.internal.SkippedTime;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import net.jqwik.api.ForAll;
@@ -20,7 +21,8 @@ final class GroupClockTest {
 
   private long elapsedMillis;
   private long off;
-  private final GroupClock clock = new GroupClock("n1", () -> now() + off, this::nanos);
+  private final GroupClock clock =
+      new GroupClock("n1", () -> now() + off, this::nanos, new SkippedTime());
 
   private long now() {
     return START + elapsedMillis;
@@ -59,7 +61,7 @@ final class GroupClockTest {
 
   @Test
   void aClockThatWasWrongFromTheStartIsFoundOut() {
-    GroupClock wrong = new GroupClock("n1", () -> now() + HOUR, this::nanos);
+    GroupClock wrong = new GroupClock("n1", () -> now() + HOUR, this::nanos, new SkippedTime());
     wrong.heard("n2", now(), nanos());
     wrong.heard("n3", now() + 3, nanos());
     wrong.compare();

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.clock.GroupClock;
 import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.rpc.PeerRequest;
@@ -33,7 +34,7 @@ class HandshakeTest {
         () -> 1,
         () -> OLD_MEMBERS,
         moved::put,
-        new GroupClock("n1", System::currentTimeMillis));
+        new GroupClock("n1", System::currentTimeMillis, new SkippedTime()));
   }
 
   private static PeerRequest.Greeting greeting(String from, String... members) {

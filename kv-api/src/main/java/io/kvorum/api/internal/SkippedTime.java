@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.api.internal;
+
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The time that a test has skipped; zero in production. The clock of the log and the validity of
+ * locks count it. Timeouts and elections do not. Thread-safe.
+ */
+public final class SkippedTime {
+
+  private final AtomicLong nanos = new AtomicLong();
+  private final Set<Renewer> leases = ConcurrentHashMap.newKeySet();
+
+  /** An open lease. */
+  public interface Renewer {
+
+    /** Renews now. Completes when the lease has acted on the answers, and on the time. */
+    CompletableFuture<Void> renewNow();
+  }
+
+  /** Never falls. */
+  public long nanos() {
+    return nanos.get();
+  }
+
+  public void skip(long moreNanos) {
+    nanos.addAndGet(moreNanos);
+  }
+
+  public void add(Renewer lease) {
+    leases.add(lease);
+  }
+
+  public void remove(Renewer lease) {
+    leases.remove(lease);
+  }
+
+  /** Has all open leases renew, see {@link Renewer#renewNow}. */
+  public CompletableFuture<Void> renewLeases() {
+    return CompletableFuture.allOf(
+        leases.stream().map(Renewer::renewNow).toArray(CompletableFuture<?>[]::new));
+  }
+}
