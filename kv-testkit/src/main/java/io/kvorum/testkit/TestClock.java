@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.Update;
+import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.client.WrongShardException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * The clock of a {@link ThrowawayGroup}. It runs as the machine's clock does, and a test can move
+ * it ahead. Thread-safe.
+ *
+ * <p>Expiries and leases go by this clock. Timeouts, waits for locks and elections take real time.
+ *
+ * <pre>{@code
+ * kv.put(key, value, Duration.ofHours(1));
+ * Instant end = kv.expiryOf(key).orElseThrow();
+ * clock.advance(Duration.ofHours(2));
+ * assertThat(kv.get(key)).isNull();
+ * assertThat(clock.asClock().instant()).isAfter(end);
+ * }</pre>
+ */
+public final class TestClock {
+
+  private static final Duration LONGEST = Duration.ofDays(36_500);
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  /** An expiry may lie within a millisecond, and the log's clock counts whole ones. */
+  private static final Duration MARGIN = Duration.ofMillis(2);
+
+  private static final byte[] ANY_KEY = "kvorum.clock".getBytes(UTF_8);
+
+  private final SkippedTime skipped;
+  private final LocalCluster cluster;
+
+  TestClock(SkippedTime skipped, LocalCluster cluster) {
+    this.skipped = skipped;
+    this.cluster = cluster;
+  }
+
+  /**
+   * Moves the clock ahead, as if all processes had paused for that long. On return, values whose
+   * time is over are gone on every replica that runs.
+   *
+   * <p>Leases renew before and after the step. A step of half a lease's time to live, or less,
+   * keeps its locks. A step of the whole time to live loses them: on return {@code isHeld} is false
+   * and others can take them. Listeners and mirrors hear of it in their own threads, soon after.
+   *
+   * @param step zero or more; all steps together up to a hundred years
+   * @throws IllegalStateException if no replica leads within a minute
+   * @throws UnavailableException if no majority answers within a minute
+   */
+  public synchronized void advance(Duration step) {
+    if (step == null || step.isNegative() || step.compareTo(left()) > 0) {
+      throw new InvalidArgumentException("step is " + step + ", allowed are 0 to " + left());
+    }
+    stampLogs(); // the grace that a new leader gives to leases begins before the step
+    renewLeases();
+    skipped.skip(step.plus(MARGIN).toNanos());
+    stampLogs();
+    renewLeases();
+    cluster.awaitConverged();
+  }
+
+  /** This clock in UTC, for code of yours that reads the time. */
+  public Clock asClock() {
+    InstantSource time = () -> Instant.now().plusNanos(skipped.nanos());
+    return time.withZone(ZoneOffset.UTC);
+  }
+
+  private Duration left() {
+    return LONGEST.minusNanos(skipped.nanos());
+  }
+
+  /* A log learns the time from its next entry. An update whose condition fails changes no key. */
+  private void stampLogs() {
+    KvNode leader = cluster.awaitLeader();
+    stamp(leader.kv());
+    leader.groups().all().values().forEach(group -> stamp(group.kv()));
+  }
+
+  private static void stamp(ReplicatedKv kv) {
+    byte[] absent = Codec.uuid().encode(UUID.randomUUID());
+    try {
+      var unused = kv.withTimeout(PATIENCE).update(Update.compareAndDelete(ANY_KEY, absent));
+    } catch (UnavailableException e) {
+      if (!WrongShardException.isReasonOf(e)) { // that refusal is an entry, too
+        throw e;
+      }
+    }
+  }
+
+  private void renewLeases() {
+    try {
+      skipped.renewLeases().get(PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new UnavailableException("interrupted while the leases were renewed", e);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new UnavailableException("the leases were not renewed within a minute", e);
+    }
+  }
+}

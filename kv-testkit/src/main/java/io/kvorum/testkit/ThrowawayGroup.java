@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.clock.MovableClock;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+
+/**
+ * A group for a test, in a temporary folder and with a {@link TestClock}. {@link KvorumTest} gives
+ * one to each test. Start one yourself for other settings, or in another test framework.
+ *
+ * <p>Its replicas keep no disk reserve. Otherwise they are those of a {@link LocalCluster}.
+ *
+ * <pre>{@code
+ * try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.cluster("orders"))) {
+ *   group.kv().put(key, value, Duration.ofDays(1));
+ *   group.clock().advance(Duration.ofDays(1));
+ *   assertThat(group.kv().get(key)).isNull();
+ * }
+ * }</pre>
+ */
+public final class ThrowawayGroup implements AutoCloseable {
+
+  private final Path folder;
+  private final LocalCluster cluster;
+  private final TestClock clock;
+  private final KvNode node;
+
+  private ThrowawayGroup(Path folder, LocalCluster cluster, SkippedTime skipped) {
+    this.folder = folder;
+    this.cluster = cluster;
+    this.clock = new TestClock(skipped, cluster);
+    this.node = cluster.awaitLeader();
+  }
+
+  /**
+   * Starts that many replicas, and returns when one of them leads.
+   *
+   * @param settings for each replica, as in {@link LocalCluster#start(Path, int, Consumer)}
+   */
+  public static ThrowawayGroup start(int replicas, Consumer<KvNode.Builder> settings) {
+    Path folder = temporaryFolder();
+    SkippedTime skipped = new SkippedTime();
+    LocalCluster cluster = null;
+    try {
+      cluster =
+          LocalCluster.start(
+              folder,
+              replicas,
+              builder -> {
+                ((MovableClock) builder).moveClockBy(skipped);
+                settings.accept(builder.diskReserve(0));
+              });
+      return new ThrowawayGroup(folder, cluster, skipped);
+    } catch (RuntimeException | Error e) {
+      try (LocalCluster unusedStarted = cluster) {
+        throw e;
+      } finally {
+        delete(folder);
+      }
+    }
+  }
+
+  /** The store, at {@link #node}. */
+  public ReplicatedKv kv() {
+    return node.kv();
+  }
+
+  /** The replica that led first; always the same object. */
+  public KvNode node() {
+    return node;
+  }
+
+  /** All replicas, to stop and start them. */
+  public LocalCluster cluster() {
+    return cluster;
+  }
+
+  /** The clock of all replicas, also of those that are started again. */
+  public TestClock clock() {
+    return clock;
+  }
+
+  /** Closes the replicas and deletes their folder. Closing it again does nothing. */
+  @Override
+  public void close() {
+    try {
+      cluster.close();
+    } finally {
+      delete(folder);
+    }
+  }
+
+  private static Path temporaryFolder() {
+    try {
+      return Files.createTempDirectory("kvorum-test");
+    } catch (IOException e) {
+      throw new UncheckedIOException("making a temporary folder", e);
+    }
+  }
+
+  private static void delete(Path folder) {
+    try {
+      DurableFiles.deleteTree(folder);
+    } catch (IOException e) {
+      throw new UncheckedIOException("deleting " + folder, e);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.KvMirror;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.lock.HeldLock;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.raft.KvNode;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** No time to live here ends in real time before the test does. */
+@KvorumTest
+@Timeout(300)
+class TestClockTest {
+
+  private static final Duration LIFE = Duration.ofMinutes(30);
+  private static final byte[] KEY = {1};
+
+  @Test
+  void shortStepsKeepALockAndALongOneLosesIt(ReplicatedKv kv, TestClock clock) {
+    KvMap<String, String> services = kv.map("services/", Codec.utf8(), Codec.utf8());
+    try (Lease lease = Lease.open(kv, LIFE);
+        Lease rival = Lease.open(kv, LIFE)) {
+      HeldLock lock = lease.lock("job", Duration.ZERO);
+      lease.announce(services, "a", "up");
+      AtomicBoolean isTold = new AtomicBoolean();
+      lock.onLost(() -> isTold.set(true));
+      for (int i = 0; i < 5; i++) {
+        clock.advance(LIFE.dividedBy(i % 2 == 0 ? 2 : 4));
+        assertThat(lock.isHeld()).isTrue();
+        assertThat(rival.tryLock("job")).isNull();
+      }
+
+      clock.advance(LIFE);
+
+      assertThat(lock.isHeld()).isFalse();
+      assertThat(rival.tryLock("job")).isNotNull();
+      assertThat(services.get("a")).as("announced again").isEqualTo("up");
+      assertThat(lease.tryLock("another")).as("the lease goes on").isNotNull();
+      await().untilTrue(isTold);
+    }
+  }
+
+  @Test
+  void theStoreWorksOnAfterYears(KvNode node, LocalCluster cluster, TestClock clock) {
+    ReplicatedKv further = node.groups().add("further", cluster.group()).kv();
+    KvMap<String, String> codes = node.kv().map("codes/", Codec.utf8(), Codec.utf8());
+    try (KvMirror<String, String> mirror = codes.mirror(10, Duration.ofMinutes(1))) {
+      codes.put("ann", "4711", LIFE);
+      further.put(KEY, KEY, LIFE);
+      await().until(() -> mirror.get("ann") != null);
+
+      clock.advance(Duration.ofDays(3_650));
+
+      assertThat(further.get(KEY)).isNull();
+      assertThat(node.kv().scan(KeyRange.all(), 1)).as("the clock writes no key").isEmpty();
+      await().until(() -> mirror.get("ann") == null);
+    }
+    codes.put("bob", "4712", LIFE);
+    assertThat(codes.expiryOf("bob").orElseThrow()).isAfter(clock.asClock().instant());
+    assertThat(node.kv().counter("n").increment()).isEqualTo(1);
+    assertThatThrownBy(() -> clock.advance(Duration.ofSeconds(-1)))
+        .isInstanceOf(InvalidArgumentException.class);
+    assertThatThrownBy(() -> clock.advance(Duration.ofDays(36_000)))
+        .isInstanceOf(InvalidArgumentException.class);
+  }
+
+  @Test
+  void soDoesAStoreOverSeveralGroups(KvNode node, LocalCluster cluster, TestClock clock) {
+    node.groups().add("low", cluster.group());
+    node.groups().add("high", cluster.group());
+    byte[] high = {(byte) 0xF0};
+    node.groups().route(Routes.all("low").from(high, "high"));
+    ReplicatedKv kv = node.groups().sharded();
+    kv.put(KEY, KEY, LIFE);
+    kv.put(high, KEY, LIFE);
+    try (Lease lease = Lease.open(kv, LIFE)) {
+      HeldLock lock = lease.lock("job", Duration.ofMinutes(1));
+
+      clock.advance(LIFE);
+
+      assertThat(kv.get(KEY)).isNull();
+      assertThat(kv.get(high)).isNull();
+      assertThat(lock.isHeld()).isFalse();
+    }
+  }
+
+  @Test
+  @KvorumTest(replicas = 3)
+  void allReplicasShareTheTime(LocalCluster cluster, TestClock clock) {
+    KvNode dying = cluster.awaitLeader();
+    dying.kv().put(KEY, KEY, LIFE);
+    try (Lease ofDead = Lease.open(dying.kv(), LIFE)) {
+      HeldLock unused = ofDead.lock("job", Duration.ofMinutes(1));
+      cluster.stop(dying.id());
+
+      clock.advance(LIFE);
+
+      for (KvNode node : cluster.running()) {
+        assertThat(node.kv().get(KEY, ReadOptions.atLeast(0))).isNull();
+      }
+      try (Lease next = Lease.open(cluster.start(dying.id()).kv(), LIFE)) {
+        assertThat(next.lock("job", Duration.ofMinutes(1)).isHeld()).isTrue();
+      }
+    }
+  }
+}
