@@ -35,10 +35,19 @@
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><optional>true</optional></dependency>
+    <!-- Each adapter is configured only where the service has its library. -->
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-core</artifactId><optional>true</optional></dependency>
+    <!-- For the annotation AutoConfigureTestKvorum. -->
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId><optional>true</optional></dependency>
     <!-- The compiler looks for the annotations of the actuator's classes. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-session</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -68,6 +77,48 @@
             </path>
           </annotationProcessorPaths>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- Each further JVM would load Spring once more. -->
+          <forkCount>1</forkCount>
+          <systemPropertyVariables>
+            <expected.spring.boot>${spring.boot.version}</expected.spring.boot>
+          </systemPropertyVariables>
+        </configuration>
+        <executions>
+          <execution>
+            <!-- The same classes, with the jars of Spring Boot 3 in the place of those of 4. -->
+            <id>on-spring-boot-3</id>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <includes combine.self="override"><include>io/kvorum/spring/*Test.java</include></includes>
+              <excludes><exclude>**/ShedLockSuiteTest.java</exclude></excludes>
+              <reportNameSuffix>boot3</reportNameSuffix>
+              <systemPropertyVariables>
+                <expected.spring.boot>${spring.boot3.version}</expected.spring.boot>
+              </systemPropertyVariables>
+              <classpathDependencyExcludes>
+                <exclude>org.springframework*:*</exclude>
+                <exclude>org.apache.tomcat.embed:*</exclude>
+                <exclude>io.micrometer:*</exclude>
+                <exclude>io.projectreactor:*</exclude>
+                <exclude>ch.qos.logback:*</exclude>
+                <exclude>commons-logging:*</exclude>
+                <exclude>org.yaml:*</exclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-web</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-integration</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId><version>${spring.session3.version}</version></additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -5,8 +5,6 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.metrics.KvorumMetrics;
 import io.kvorum.raft.KvNode;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -16,8 +14,6 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
-import org.springframework.util.ClassUtils;
 
 /**
  * Starts a replica with the service, and stops it with the service. Spring closes a bean after
@@ -30,13 +26,10 @@ public class KvorumAutoConfiguration {
 
   static final String NODE = "kvNode";
 
-  private static final Logger LOG = LoggerFactory.getLogger(KvorumAutoConfiguration.class);
-  private static final String HEALTH_OF_BOOT_3 =
-      "org.springframework.boot.actuate.health.HealthIndicator";
-
   @Bean
+  @ConditionalOnMissingBean
   static KvorumBinding kvorumBinding() {
-    return new KvorumBinding();
+    return new KvorumBinding(name -> true);
   }
 
   /** The replica. It is never lazy: the other replicas count on it. */
@@ -46,17 +39,9 @@ public class KvorumAutoConfiguration {
   public KvNode kvNode(
       KvorumProperties properties,
       KvorumBinding binding,
-      Environment environment,
       ObjectProvider<KvNodeCustomizer> customizers) {
-    if (ClassUtils.isPresent(HEALTH_OF_BOOT_3, null)
-        && environment.getProperty("management.health.kvorum.enabled", Boolean.class, true)) {
-      LOG.warn(
-          "Kvorum's health entries are missing: they need Spring Boot 4. The probes say UP even"
-              + " without a majority. Upgrade, or report KvNode.ready() yourself and set"
-              + " management.health.kvorum.enabled=false");
-    }
-    binding.values().names().refuseUnknown();
-    KvNode.Builder builder = properties.builder(binding.values());
+    KvNode.Builder builder = KvNode.builder();
+    properties.describe(builder, binding.values());
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
     return builder.start();
   }

@@ -2,6 +2,7 @@
 package io.kvorum.spring;
 
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
@@ -15,7 +16,13 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
  */
 final class KvorumBinding implements ConfigurationPropertiesBindHandlerAdvisor {
 
+  private final Predicate<String> isRead;
   private volatile @Nullable PropertyValues values;
+
+  /** Properties whose names do not pass the test count as not set. */
+  KvorumBinding(Predicate<String> isRead) {
+    this.isRead = isRead;
+  }
 
   /** The values that the bean was made from. */
   PropertyValues values() {
@@ -40,7 +47,7 @@ final class KvorumBinding implements ConfigurationPropertiesBindHandlerAdvisor {
         if (!(result instanceof KvorumProperties)) {
           return parent.onCreate(name, target, context, result);
         }
-        values = new PropertyValues(context.getBinder(), context.getSources());
+        values = new PropertyValues(context.getBinder(), context.getSources(), isRead);
         return KvorumProperties.read(values());
       }
     };

@@ -31,17 +31,14 @@ import org.springframework.core.env.Environment;
 @ConditionalOnEnabledHealthIndicator("kvorum")
 public class KvorumHealthAutoConfiguration {
 
-  static final String LIVE = "kvorumLive";
-  static final String READY = "kvorumReady";
-
   /** Whether this process can go on, see {@link KvNode#live}. */
-  @Bean(LIVE)
+  @Bean(ProbeMembers.LIVE)
   public HealthIndicator kvorumLive(KvNode node) {
     return () -> health(node.live(), Status.DOWN);
   }
 
   /** Whether requests can be sent to this replica, see {@link KvNode#ready}. */
-  @Bean(READY)
+  @Bean(ProbeMembers.READY)
   public HealthIndicator kvorumReady(KvNode node) {
     return () -> health(node.ready(), Status.OUT_OF_SERVICE);
   }
@@ -56,6 +53,6 @@ public class KvorumHealthAutoConfiguration {
   @Bean
   @Order(Ordered.LOWEST_PRECEDENCE) // after the groups of the probes are there
   public static HealthEndpointGroupsPostProcessor kvorumProbes(Environment environment) {
-    return groups -> new ProbeGroups(groups, environment);
+    return groups -> new ProbeGroups(groups, new ProbeMembers(environment));
   }
 }

@@ -116,12 +116,13 @@ public record KvorumProperties(
   }
 
   /**
-   * A replica as these properties describe it.
+   * Describes a replica as these properties do. Unknown names are refused.
    *
    * @param values for the seeds and the access rules
    */
-  KvNode.Builder builder(PropertyValues values) {
-    KvNode.Builder builder = KvNode.builder().storeOptions(storeOptions()).fsmSyncMode(syncMode);
+  void describe(KvNode.Builder builder, PropertyValues values) {
+    values.names().refuseUnknown();
+    builder.storeOptions(storeOptions()).fsmSyncMode(syncMode);
     set(dataDir, builder::dataDir);
     if (id != null && address != null) {
       builder.peer(id, address);
@@ -142,7 +143,6 @@ public record KvorumProperties(
     if (insecureTransport) {
       builder.insecureTransport();
     }
-    return builder;
   }
 
   private @Nullable String ofTls(String name, PropertyValues values) {

@@ -2,38 +2,27 @@
 package io.kvorum.spring;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.web.AdditionalPathsMapper;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.actuate.endpoint.AdditionalHealthEndpointPath;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroup;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
 import org.springframework.boot.health.actuate.endpoint.HttpCodeStatusMapper;
 import org.springframework.boot.health.actuate.endpoint.StatusAggregator;
-import org.springframework.core.env.Environment;
 
 /** The health groups of a service, with one answer of the replica more in each probe's group. */
 final class ProbeGroups implements HealthEndpointGroups, AdditionalPathsMapper {
 
-  private static final Map<String, String> MORE =
-      Map.of(
-          "liveness",
-          KvorumHealthAutoConfiguration.LIVE,
-          "readiness",
-          KvorumHealthAutoConfiguration.READY);
-
   private final HealthEndpointGroups groups;
-  private final Environment environment;
+  private final ProbeMembers members;
 
-  ProbeGroups(HealthEndpointGroups groups, Environment environment) {
+  ProbeGroups(HealthEndpointGroups groups, ProbeMembers members) {
     this.groups = groups;
-    this.environment = environment;
+    this.members = members;
   }
 
   @Override
@@ -49,21 +38,8 @@ final class ProbeGroups implements HealthEndpointGroups, AdditionalPathsMapper {
   @Override
   public @Nullable HealthEndpointGroup get(String name) {
     HealthEndpointGroup group = groups.get(name);
-    String member = MORE.get(name);
-    return group == null || member == null || isChosen(name, member)
-        ? group
-        : new Probe(group, member);
-  }
-
-  /* Whether the service says itself if the member is in the group. */
-  private boolean isChosen(String group, String member) {
-    Binder binder = Binder.get(environment);
-    String prefix = "management.endpoint.health.group." + group;
-    Bindable<Set<String>> names = Bindable.setOf(String.class);
-    Set<String> excluded = binder.bind(prefix + ".exclude", names).orElseGet(Set::of);
-    return binder.bind(prefix + ".include", names).isBound()
-        || excluded.contains(member)
-        || excluded.contains("*");
+    String member = members.addedTo(name);
+    return group == null || member == null ? group : new Probe(group, member);
   }
 
   /** Spring Boot, and with it Spring Security, takes the bean of the groups for this type, too. */

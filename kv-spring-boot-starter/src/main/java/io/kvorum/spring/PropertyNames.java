@@ -61,7 +61,9 @@ final class PropertyNames {
                   "memory-budget",
                   "max-value-size",
                   "disk-reserve",
-                  "sync-mode"))
+                  "sync-mode",
+                  "lock-registry.time-to-live",
+                  "session.enabled"))
           .toList();
 
   /** Words of other products, in their {@link #plain} form. */

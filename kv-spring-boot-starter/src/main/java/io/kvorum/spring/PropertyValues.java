@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -42,9 +43,12 @@ final class PropertyValues {
   private final Binder binder;
   private final Iterable<ConfigurationPropertySource> sources;
   private final PropertyNames names;
+  private final Predicate<String> isRead;
 
-  PropertyValues(Binder binder, Iterable<ConfigurationPropertySource> sources) {
+  PropertyValues(
+      Binder binder, Iterable<ConfigurationPropertySource> sources, Predicate<String> isRead) {
     this.binder = binder;
+    this.isRead = isRead;
     this.sources = sources;
     this.names = new PropertyNames(binder, sources);
   }
@@ -54,7 +58,7 @@ final class PropertyValues {
   }
 
   @Nullable String text(String name) {
-    return text(PropertyNames.full(name));
+    return isRead.test(name) ? text(PropertyNames.full(name)) : null;
   }
 
   private @Nullable String text(ConfigurationPropertyName name) {
@@ -130,6 +134,9 @@ final class PropertyValues {
    * with a list gives all of it, and a map is merged from all sources.
    */
   @Nullable String list(String name) {
+    if (!isRead.test(name)) {
+      return null;
+    }
     ConfigurationPropertyName list = PropertyNames.full(name);
     SortedSet<ConfigurationPropertyName> items = new TreeSet<>();
     for (ConfigurationPropertySource source : sources) {

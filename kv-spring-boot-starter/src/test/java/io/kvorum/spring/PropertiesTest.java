@@ -16,8 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.asm.ClassWriter;
-import org.springframework.asm.Opcodes;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.env.YamlPropertySourceLoader;
@@ -143,32 +141,6 @@ class PropertiesTest {
     assertThatThrownBy(() -> bind("id: n1", Map.of(name, "127.0.0.1:1")))
         .rootCause()
         .hasMessageContaining("is no property");
-  }
-
-  @Test
-  void theActuatorOfBoot3DoesNotStopTheStart() throws IOException {
-    ClassWriter type = new ClassWriter(0);
-    type.visit(
-        Opcodes.V17,
-        Opcodes.ACC_PUBLIC,
-        "org/springframework/boot/actuate/health/HealthIndicator",
-        null,
-        "java/lang/Object",
-        null);
-    byte[] code = type.toByteArray();
-    ClassLoader usual = Thread.currentThread().getContextClassLoader();
-    class WithActuator extends ClassLoader {
-      WithActuator() {
-        super(usual);
-        defineClass(null, code, 0, code.length);
-      }
-    }
-    Thread.currentThread().setContextClassLoader(new WithActuator());
-    try {
-      assertThat(bind("id: n1", Map.of()).id()).isEqualTo("n1");
-    } finally {
-      Thread.currentThread().setContextClassLoader(usual);
-    }
   }
 
   @Test

@@ -8,17 +8,22 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
+import java.net.CookieManager;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.WebApplicationType;
@@ -26,10 +31,13 @@ import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.web.SecurityFilterChain;
 
 /** A service with nothing but the starter and a few properties. */
 @Timeout(120)
@@ -38,11 +46,18 @@ class StarterTest {
   private static final byte[] KEY = "key".getBytes(UTF_8);
 
   @TempDir Path dir;
-  private final HttpClient http = HttpClient.newHttpClient();
+  private final HttpClient http =
+      HttpClient.newBuilder().cookieHandler(new CookieManager()).build();
 
   @Configuration(proxyBeanMethods = false)
   @EnableAutoConfiguration
-  static class Service {}
+  static class Service {
+    @Bean
+    @ConditionalOnWebApplication
+    SecurityFilterChain open(HttpSecurity security) throws Exception {
+      return security.authorizeHttpRequests(all -> all.anyRequest().permitAll()).build();
+    }
+  }
 
   private ConfigurableApplicationContext start(Class<?> service, String... properties) {
     List<String> arguments = new ArrayList<>();
@@ -51,6 +66,7 @@ class StarterTest {
     arguments.add("--spring.main.banner-mode=off");
     arguments.add("--management.endpoints.web.exposure.include=health,metrics");
     arguments.add("--management.endpoint.health.show-details=always");
+    arguments.add("--management.endpoint.health.probes.enabled=true");
     for (String property : properties) {
       arguments.add("--" + property);
     }
@@ -59,11 +75,15 @@ class StarterTest {
 
   private HttpResponse<String> get(ConfigurableApplicationContext context, String path)
       throws Exception {
+    return http.send(request(context, path).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  private static HttpRequest.Builder request(ConfigurableApplicationContext context, String path) {
     String port = context.getEnvironment().getRequiredProperty("local.server.port");
     URI uri = URI.create("http://127.0.0.1:" + port + path);
-    return http.send(
-        HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(20)).build(),
-        HttpResponse.BodyHandlers.ofString());
+    return HttpRequest.newBuilder(uri)
+        .header("Accept", "application/json")
+        .timeout(Duration.ofSeconds(20));
   }
 
   @Test
@@ -94,12 +114,14 @@ class StarterTest {
         start(
             Service.class,
             "kvorum.data-dir=" + dir,
+            "management.endpoint.health.probes.add-additional-paths=true",
             "kvorum.id=n1",
             "kvorum.group=n1=127.0.0.1:17311,n2=127.0.0.1:17312,n3=127.0.0.1:17313")) {
       HttpResponse<String> readiness = get(context, "/actuator/health/readiness");
       assertThat(readiness.statusCode()).isEqualTo(503);
       assertThat(readiness.body()).contains("OUT_OF_SERVICE");
       assertThat(get(context, "/actuator/health/liveness").statusCode()).isEqualTo(200);
+      assertThat(get(context, "/readyz").statusCode()).isEqualTo(503);
     }
   }
 
@@ -124,6 +146,52 @@ class StarterTest {
       assertThat(get(context, "/actuator/health/liveness").body())
           .contains("ping")
           .doesNotContain("kvorumLive");
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "expected.spring.boot", matches = ".+")
+  void theBuildHasChosenThisSpringBoot() {
+    assertThat(SpringApplication.class.getPackage().getImplementationVersion())
+        .isEqualTo(System.getProperty("expected.spring.boot"));
+  }
+
+  /** Spring Security at its defaults. */
+  @Configuration(proxyBeanMethods = false)
+  @EnableAutoConfiguration
+  static class Secured {}
+
+  @Test
+  void springSecurityAnswersAsUsualAndKeepsItsLoginInTheStore() throws Exception {
+    try (ConfigurableApplicationContext context =
+        start(
+            Secured.class,
+            "kvorum.data-dir=" + dir,
+            "spring.security.user.password=secret",
+            "spring.session.timeout=2h")) {
+      await().until(() -> get(context, "/actuator/health").statusCode() == 200);
+      assertThat(get(context, "/actuator/metrics").statusCode()).isEqualTo(401);
+
+      Matcher token =
+          Pattern.compile("name=\"_csrf\"[^>]* value=\"([^\"]+)")
+              .matcher(get(context, "/login").body());
+      assertThat(token.find()).isTrue();
+      HttpRequest login =
+          request(context, "/login")
+              .header("Content-Type", "application/x-www-form-urlencoded")
+              .POST(
+                  BodyPublishers.ofString("username=user&password=secret&_csrf=" + token.group(1)))
+              .build();
+      assertThat(http.send(login, HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isEqualTo(302);
+      assertThat(get(context, "/actuator/metrics").statusCode()).isEqualTo(200);
+
+      StoredSessions sessions = context.getBean(StoredSessions.class);
+      assertThat(sessions.findByPrincipalName("user").values())
+          .singleElement()
+          .satisfies(session -> assertThat(session.getMaxInactiveInterval()).hasHours(2));
+      sessions.findByPrincipalName("user").keySet().forEach(sessions::deleteById);
+      assertThat(get(context, "/actuator/metrics").statusCode()).isEqualTo(401);
     }
   }
 

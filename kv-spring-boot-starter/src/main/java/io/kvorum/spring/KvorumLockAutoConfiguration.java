@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.lock.Lease;
+import java.time.Duration;
+import java.util.Objects;
+import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.integration.support.locks.LockRegistry;
+
+/** Provides the locks of Spring Integration and ShedLock, unless the service has its own. */
+@AutoConfiguration(after = KvorumAutoConfiguration.class)
+@ConditionalOnBean(KvorumBinding.class)
+@ConditionalOnSingleCandidate(ReplicatedKv.class)
+final class KvorumLockAutoConfiguration {
+
+  static final String TIME_TO_LIVE = "lock-registry.time-to-live";
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(LockRegistry.class)
+  static class Integration {
+
+    private static final Duration DEFAULT_TIME_TO_LIVE = Duration.ofSeconds(10);
+
+    /** Takes the properties so that they are bound before the binding is asked. */
+    @Bean
+    @ConditionalOnMissingBean(LockRegistry.class)
+    LeaseLockRegistry kvorumLockRegistry(
+        ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
+      Duration timeToLive =
+          Objects.requireNonNullElse(binding.values().duration(TIME_TO_LIVE), DEFAULT_TIME_TO_LIVE);
+      try {
+        return new LeaseLockRegistry(Lease.open(kv, timeToLive));
+      } catch (InvalidArgumentException e) {
+        throw new InvalidArgumentException(
+            PropertyNames.full(TIME_TO_LIVE) + ": " + e.getMessage());
+      }
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(LockProvider.class)
+  static class ShedLock {
+
+    @Bean
+    @ConditionalOnMissingBean(LockProvider.class)
+    ExpiringLockProvider kvorumLockProvider(ReplicatedKv kv) {
+      return new ExpiringLockProvider(kv);
+    }
+  }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/** Says which health entry of the replica goes into the group of which probe. */
+record ProbeMembers(Environment environment) {
+
+  static final String LIVE = "kvorumLive";
+  static final String READY = "kvorumReady";
+
+  private static final Map<String, String> MEMBERS = Map.of("liveness", LIVE, "readiness", READY);
+
+  /** Null if the group is no probe's, or if the service says itself whether the entry is in it. */
+  @Nullable String addedTo(String group) {
+    String member = MEMBERS.get(group);
+    if (member == null) {
+      return null;
+    }
+    Binder binder = Binder.get(environment);
+    String prefix = "management.endpoint.health.group." + group;
+    Bindable<Set<String>> names = Bindable.setOf(String.class);
+    Set<String> excluded = binder.bind(prefix + ".exclude", names).orElseGet(Set::of);
+    boolean isChosen =
+        binder.bind(prefix + ".include", names).isBound()
+            || excluded.contains(member)
+            || excluded.contains("*");
+    return isChosen ? null : member;
+  }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import io.kvorum.api.Codec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP session as the store has it. Numbers are big-endian, a field is its length (4 bytes) and
+ * its bytes, and texts are UTF-8.
+ *
+ * <pre>
+ * version (1 byte: 1)  created  accessed  timeout (8 bytes each, milliseconds)
+ * hasUser (1 byte)  [user field]  count (4 bytes)  count * (name field, value field)
+ * </pre>
+ *
+ * @param timeout how long it lives after an access; negative: for ever
+ * @param attributes in the form of Java serialization
+ */
+record SessionState(
+    Instant created,
+    Instant accessed,
+    Duration timeout,
+    @Nullable String user,
+    Map<String, byte[]> attributes) {
+
+  static final Codec<SessionState> CODEC = Codec.of(SessionState::encode, SessionState::decode);
+
+  private static final int VERSION = 1;
+
+  private byte[] encode() throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    DataOutputStream out = new DataOutputStream(bytes);
+    out.writeByte(VERSION);
+    out.writeLong(created.toEpochMilli());
+    out.writeLong(accessed.toEpochMilli());
+    out.writeLong(timeout.toMillis());
+    out.writeBoolean(user != null);
+    if (user != null) {
+      write(out, Codec.utf8().encode(user));
+    }
+    out.writeInt(attributes.size());
+    for (Map.Entry<String, byte[]> attribute : attributes.entrySet()) {
+      write(out, Codec.utf8().encode(attribute.getKey()));
+      write(out, attribute.getValue());
+    }
+    return bytes.toByteArray();
+  }
+
+  private static void write(DataOutputStream out, byte[] field) throws IOException {
+    out.writeInt(field.length);
+    out.write(field);
+  }
+
+  private static SessionState decode(byte[] bytes) throws IOException {
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
+    int version = in.readUnsignedByte();
+    if (version != VERSION) {
+      throw new IOException("a session has format " + version + ", known is " + VERSION);
+    }
+    Instant created = Instant.ofEpochMilli(in.readLong());
+    Instant accessed = Instant.ofEpochMilli(in.readLong());
+    Duration timeout = Duration.ofMillis(in.readLong());
+    String user = in.readBoolean() ? Codec.utf8().decode(field(in)) : null;
+    Map<String, byte[]> attributes = new TreeMap<>();
+    for (int count = in.readInt(); count > 0; count--) {
+      attributes.put(Codec.utf8().decode(field(in)), field(in));
+    }
+    return new SessionState(created, accessed, timeout, user, attributes);
+  }
+
+  private static byte[] field(DataInputStream in) throws IOException {
+    int length = in.readInt();
+    if (length < 0 || length > in.available()) {
+      throw new IOException("a session is cut short");
+    }
+    return in.readNBytes(length);
+  }
+}
