@@ -21,6 +21,7 @@
   <properties>
     <java.version>17</java.version>
     <kvorum.version>0.3.0-SNAPSHOT</kvorum.version>
+    <shedlock.version>6.6.1</shedlock.version>
   </properties>
 
   <dependencyManagement>
@@ -44,6 +45,21 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
+    <!-- The login, and a session that all replicas know. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-security</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-session</artifactId>
+    </dependency>
+    <!-- A job on one replica at a time. -->
+    <dependency>
+      <groupId>net.javacrumbs.shedlock</groupId>
+      <artifactId>shedlock-spring</artifactId>
+      <version>${shedlock.version}</version>
+    </dependency>
     <!-- Health and metrics. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -57,6 +73,16 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kv-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
