@@ -20,7 +20,9 @@ class VersionTest {
     "docs/installing.md, kv-raft</artifactId>\\s*<version>, revision",
     "docs/installing.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
     "docs/guide/spring-boot.md, kvorum-spring-boot-starter</artifactId>\\s*<version>, revision",
-    "samples/spring-boot/pom.xml, <kvorum.version>, revision"
+    "samples/spring-boot/pom.xml, <kvorum.version>, revision",
+    "samples/spring-boot/pom.xml, <shedlock.version>, shedlock.version",
+    "docs/guide/testing.md, kv-testkit</artifactId>\\s*<version>, revision"
   })
   void aQuotedVersionIsThatOfThePom(String file, String before, String property)
       throws IOException {
