@@ -193,11 +193,39 @@
         <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
-        <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin>
           <groupId>org.xolstice.maven.plugins</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>${protobuf.plugin.version}</version>
+          <configuration>
+            <protocArtifact>com.google.protobuf:protoc:${protoc.version}:exe:${os.detected.classifier}</protocArtifact>
+            <!-- Sources that are generated anew would recompile this module and all on top of it. -->
+            <checkStaleness>true</checkStaleness>
+          </configuration>
+          <executions>
+            <execution><goals><goal>compile</goal></goals></execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <!-- The generated classes run on the protobuf that Ratis carries under a name of its own, so
+               that the one of an application, older or newer, never meets them. -->
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.2.0</version>
+          <executions>
+            <execution>
+              <id>protobuf-of-ratis</id>
+              <phase>process-sources</phase>
+              <goals><goal>run</goal></goals>
+              <configuration>
+                <target>
+                  <replaceregexp match="(?&lt;!thirdparty\.)com\.google\.protobuf"
+                                 replace="org.apache.ratis.thirdparty.com.google.protobuf" flags="g">
+                    <fileset dir="${project.build.directory}/generated-sources/protobuf" includes="**/*.java"/>
+                  </replaceregexp>
+                </target>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
       </plugins>
     </pluginManagement>

@@ -36,6 +36,13 @@
   </dependencies>
 
   <build>
+    <extensions>
+      <extension>
+        <groupId>kr.motd.maven</groupId>
+        <artifactId>os-maven-plugin</artifactId>
+        <version>${os.plugin.version}</version>
+      </extension>
+    </extensions>
     <plugins>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
@@ -50,6 +57,8 @@
           </execution>
         </executions>
       </plugin>
+      <plugin><groupId>org.xolstice.maven.plugins</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
+      <plugin><artifactId>maven-antrun-plugin</artifactId></plugin>
     </plugins>
   </build>
 </project>

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * boolean same = other.appliedPosition().equals(held); // true
  * }</pre>
  */
-public interface CheckpointableStore extends MvccStore {
+public interface CheckpointableStore extends MvccStore, StoreReader {
 
   /** Longest key of a state record, in bytes: a user key and what is put before it. */
   int MAX_RECORD_KEY_BYTES = MAX_KEY_BYTES + 1024;
@@ -36,18 +36,21 @@ public interface CheckpointableStore extends MvccStore {
   int MAX_RECORD_VALUE_BYTES = 1 << 30;
 
   /** The value of a state record; null when there is none. */
+  @Override
   byte @Nullable [] getRecord(byte[] key);
 
   /**
    * The first {@code limit} state records of the range, ascending, all from one point in time.
    * Empty when {@code limit <= 0} or the range is empty or inverted.
    */
+  @Override
   List<KeyValue> scanRecords(KeyRange range, int limit);
 
   /**
    * Opens a walk over the state records of the range, before its first one: for records that are
    * too many or too long for a list. It sees one point in time however long it lives.
    */
+  @Override
   RecordCursor openRecords(KeyRange range);
 
   /**
@@ -56,6 +59,7 @@ public interface CheckpointableStore extends MvccStore {
    *
    * @throws ReadTimestampCompactedException if {@code ts < minRetainedTs()}
    */
+  @Override
   @Nullable LargeReference largeAt(byte[] key, long ts);
 
   /**

@@ -24,11 +24,11 @@ public final class CodecException extends KvException {
   private final byte[] key;
 
   /**
-   * Names a key.
+   * Of an entry.
    *
-   * @param part of the entry that is wrong, "key" or "value"
+   * @param part "key" or "value"
    */
-  CodecException(String part, byte[] key, RuntimeException cause) {
+  public CodecException(String part, byte[] key, RuntimeException cause) {
     super(
         "the "
             + part

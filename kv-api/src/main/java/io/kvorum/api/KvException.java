@@ -27,11 +27,28 @@ public class KvException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
+  private @Nullable String remoteMessage;
+
   public KvException(String message) {
     super(message);
   }
 
   public KvException(String message, @Nullable Throwable cause) {
     super(message, cause);
+  }
+
+  /**
+   * Gives an exception that was rebuilt from its fields the message that it had on another node.
+   *
+   * @hidden
+   */
+  public final KvException withRemoteMessage(String message) {
+    remoteMessage = message;
+    return this;
+  }
+
+  @Override
+  public @Nullable String getMessage() {
+    return remoteMessage == null ? super.getMessage() : remoteMessage;
   }
 }

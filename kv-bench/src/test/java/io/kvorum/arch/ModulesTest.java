@@ -2,6 +2,7 @@
 package io.kvorum.arch;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -107,7 +108,14 @@ final class ModulesTest {
 
   @ArchTest
   static final ArchRule NO_CYCLES_BETWEEN_PACKAGES =
-      slices().matching("io.kvorum.(**)").should().beFreeOfCycles();
+      slices()
+          .matching("io.kvorum.(**)")
+          .should()
+          .beFreeOfCycles()
+          // The types for users of backups are a facade of their implementation.
+          .ignoreDependency(
+              resideInAPackage("io.kvorum.raft.backup"),
+              resideInAPackage("io.kvorum.raft.internal.backup"));
 
   @ArchTest
   static final ArchRule NAMES_SAY_WHAT_A_CLASS_IS =

@@ -3,8 +3,8 @@ package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.node.Member;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -2,36 +2,43 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.MvccSnapshot;
+import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.remote.Door;
-import io.kvorum.raft.internal.remote.StoreAnswers;
 import io.kvorum.raft.internal.replica.Membership;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.replica.ReplicaState;
+import io.kvorum.raft.internal.replica.ReplicatedStoreView;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Threads;
-import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
 import io.kvorum.store.ArgumentChecks;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,45 +47,38 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvGroup {
 
-  private record Running(Replica replica, NodeShutdown shutdown) {}
-
   private final String name;
-  private final @Nullable Running running;
+  private final @Nullable Replica running;
   private final @Nullable Throwable notStarted;
 
-  private KvGroup(String name, @Nullable Running running, @Nullable Throwable notStarted) {
+  private KvGroup(String name, @Nullable Replica running, @Nullable Throwable notStarted) {
     this.name = name;
     this.running = running;
     this.notStarted = notStarted;
   }
 
+  /** The operations of a replica. {@link KvNode} has those of its first group done here, too. */
+  static KvGroup of(String name, Replica replica) {
+    return new KvGroup(name, replica, null);
+  }
+
   /**
-   * Starts a replica; when this throws, nothing is left open.
+   * Starts a replica beside the first one; when this throws, nothing is left open.
    *
-   * @param timestamps find the timestamps of reads for nodes that have no replica
-   * @param threads read the store for them
-   * @param nodes as {@link Door} takes it
+   * @param shards as in {@link Replica#open}
    */
   static KvGroup start(
       String name,
       Host node,
       RaftPort port,
       NodeSettings settings,
-      Supplier<TimestampSource> timestamps,
-      Executor threads,
-      Function<PeerIdentity, Optional<String>> nodes)
+      Function<ReadProto.Scope, TimestampSource> shards)
       throws IOException {
     Opened opened = new Opened();
     try {
-      Host host = node.forGroup(settings, opened);
-      ReplicaState state = ReplicaState.open(host, opened);
-      StoreAnswers answers = new StoreAnswers(state.store(), state.applied(), timestamps, threads);
-      GroupSeat seat = port.add(host, new Door(state, answers::answer, nodes), opened);
-      ServerStop stop = new ServerStop(seat, state.machine());
-      Replica replica = new Replica(host, state, seat);
-      replica.start(() -> stop.afterFailure(replica));
-      return new KvGroup(
-          name, new Running(replica, new NodeShutdown(host, seat, null, replica, stop)), null);
+      Replica replica = Replica.open(node.forGroup(settings, opened), port::add, shards, opened);
+      replica.start();
+      return of(name, replica);
     } catch (IOException | RuntimeException | Error e) {
       opened.undo(e);
       throw e;
@@ -102,7 +102,7 @@ public final class KvGroup {
 
   /** The id of the leader that this replica knows; empty while it knows none. */
   public Optional<String> leader() {
-    return running == null ? Optional.empty() : running.replica().leader();
+    return running == null ? Optional.empty() : running.leader();
   }
 
   /**
@@ -201,14 +201,108 @@ public final class KvGroup {
 
   /** The reason why this replica has stopped, or did not start; empty while it runs. */
   public Optional<Throwable> failure() {
-    return running == null
-        ? Optional.ofNullable(notStarted)
-        : running.replica().state().serving().failure();
+    return running == null ? Optional.ofNullable(notStarted) : running.state().serving().failure();
+  }
+
+  /** As {@link KvNode#store}, for this group. */
+  public MvccStore store() {
+    Replica group = replica();
+    return new ReplicatedStoreView(group.state().store());
+  }
+
+  /** As {@link KvNode#isLeader}, for this group. */
+  public boolean isLeader() {
+    Replica group = replica();
+    return !group.state().serving().isClosing() && group.server().isReadyLeader();
+  }
+
+  /** As {@link KvNode#addMember}, for this group. */
+  public void addMember(String id, String address, Duration timeout) {
+    ArgumentChecks.notNull(id, "id");
+    ArgumentChecks.notNull(address, "address");
+    ArgumentChecks.notNull(timeout, "timeout");
+    Replica group = serving();
+    group.membership().change().add(id, Member.of(id, address).address(), timeout);
+  }
+
+  /** As {@link KvNode#replaceMember}, for this group. */
+  public void replaceMember(String old, String id, String address, Duration timeout) {
+    ArgumentChecks.notNull(old, "old");
+    ArgumentChecks.notNull(id, "id");
+    ArgumentChecks.notNull(address, "address");
+    ArgumentChecks.notNull(timeout, "timeout");
+    Replica group = serving();
+    group.membership().change().replace(old, id, Member.of(id, address).address(), timeout);
+  }
+
+  /** As {@link KvNode#featureLevel}, for this group. */
+  public int featureLevel() {
+    Replica group = serving();
+    return FeatureLevel.of(group.state().store());
+  }
+
+  /** As {@link KvNode#appliedPosition}, for this group. */
+  public LogPosition appliedPosition() {
+    Replica group = replica();
+    return group.state().applied().applied();
+  }
+
+  /** As {@link KvNode#awaitApplied}, for this group. */
+  public LogPosition awaitApplied(long index, Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
+    Replica group = serving();
+    return Waiting.until(
+        deadline, group.readTimestamps().applied(index, deadline), UnavailableException::new);
+  }
+
+  /** As {@link KvNode#hash}, for this group. */
+  public ReplicaHash hash() {
+    Replica group = serving();
+    while (true) {
+      // Replicas collect at their own pace, so all hash what is left when it is done.
+      long watermark = group.state().store().minRetainedTs();
+      group.state().store().compact(watermark, () -> group.state().serving().isClosing());
+      try (MvccSnapshot snapshot = group.state().store().snapshot()) {
+        if (group.state().store().minRetainedTs() == watermark) {
+          return new ReplicaHash(snapshot.appliedPosition(), sha256(snapshot));
+        }
+      }
+    }
+  }
+
+  /** As {@link KvNode#checkpoint}, for this group. */
+  public LogPosition checkpoint(Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
+    Replica group = serving();
+    return Waiting.until(
+        deadline, group.state().machine().checkpoint(timeout), UnavailableException::new);
+  }
+
+  /** As {@link KvNode#backup(OutputStream)}, for this group. */
+  public void backup(OutputStream out) {
+    ArgumentChecks.notNull(out, "out");
+    Replica group = serving();
+    group.backups().write(out);
+  }
+
+  /** As {@link KvNode#durablePosition}, for this group. */
+  public LogPosition durablePosition() {
+    Replica group = serving();
+    return group.state().store().durablePosition();
+  }
+
+  /** As {@link KvNode#logBacklog}, for this group. */
+  public LogBacklog logBacklog() {
+    Replica group = serving();
+    return new LogBacklog(
+        group.server().firstIndex(),
+        group.server().lastIndex(),
+        group.state().store().durablePosition().index());
   }
 
   /** Whether the members of the group have removed this replica. */
   boolean isRemoved() {
-    return running != null && running.replica().isRemoved();
+    return running != null && running.isRemoved();
   }
 
   /** Why this replica has not caught up; empty if it has. */
@@ -223,7 +317,7 @@ public final class KvGroup {
     if (running == null || isRemoved()) {
       return Optional.empty();
     }
-    Membership membership = running.replica().membership();
+    Membership membership = running.membership();
     long index = membership.index();
     return index < 0
         ? Optional.empty()
@@ -242,22 +336,33 @@ public final class KvGroup {
       throw new StoreFailedException(
           "group " + name + " could not be started on this node: " + notStarted, notStarted);
     }
-    return running.replica();
+    return running;
   }
 
   /**
    * Ends the replica, and leaves its files. An interrupt of the calling thread does not reach it.
    */
   void close() {
-    Running open = running;
-    if (open != null && open.replica().state().serving().close()) {
+    Replica open = running;
+    if (open != null && open.state().serving().close()) {
       boolean unused =
           Threads.call(
               "kvorum-" + name + "-close",
               () -> {
-                open.shutdown().run();
+                open.close();
                 return true;
               });
     }
+  }
+
+  private static String sha256(MvccSnapshot snapshot) {
+    MessageDigest digest;
+    try {
+      digest = MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has SHA-256", e);
+    }
+    snapshot.writeTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+    return HexFormat.of().formatHex(digest.digest());
   }
 }

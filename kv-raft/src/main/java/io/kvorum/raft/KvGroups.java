@@ -20,20 +20,19 @@ import io.kvorum.api.UnknownGroupException;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
-import io.kvorum.raft.internal.client.Transactions;
 import io.kvorum.raft.internal.node.GroupFolder;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Joining;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.remote.ClientContext;
 import io.kvorum.raft.internal.remote.RemoteGroup;
-import io.kvorum.raft.internal.remote.RouteCalls;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.shard.Sharding;
-import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
@@ -49,10 +48,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -75,7 +74,6 @@ import org.slf4j.LoggerFactory;
 public final class KvGroups {
 
   private static final Logger LOG = LoggerFactory.getLogger(KvGroups.class);
-  private static final int THREADS_FOR_OTHERS = 4;
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
 
   private final Host host;
@@ -85,7 +83,6 @@ public final class KvGroups {
   private final Sharding sharding;
   private final Placement placement;
   private final Object changes = new Object();
-  private final ExecutorService askedByOthers;
   private final SortedMap<String, KvGroup> groups = new ConcurrentSkipListMap<>();
   private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
   private boolean closed; // guarded by changes
@@ -95,13 +92,12 @@ public final class KvGroups {
     this.port = port;
     this.first = first;
 
-    this.askedByOthers = Threads.pool("kvorum-" + host.id() + "-asked", THREADS_FOR_OTHERS);
     this.sharding =
         new Sharding(
             first,
             host.directory().root(),
             this::openSmall,
-            name -> replica(name).filter(own -> !own.getsData()),
+            name -> replica(name).filter(own -> !own.getsData()).map(own -> own.router().group()),
             this::elsewhere,
             name -> host.settings().groupId(name).getMostSignificantBits(),
             host.scheduler(),
@@ -109,7 +105,7 @@ public final class KvGroups {
             host.settings().requestTimeout());
     this.placement =
         new Placement(
-            host, first, port.first().links(), groups, sharding, this::takeUp, askedByOthers);
+            host, first, port.first().links(), groups, sharding, this::takeUp, host.answerers());
     first.health().include(placement);
     first.membership().beforeRemoval(placement::release);
   }
@@ -117,11 +113,6 @@ public final class KvGroups {
   /** This node's replica of its first group. */
   Replica first() {
     return first;
-  }
-
-  /** Why somebody is none of the nodes, which are the members of the first group. */
-  Optional<String> denial(PeerIdentity sender) {
-    return port.first().identities().whyNoMember(sender);
   }
 
   /** Starts those that the directory holds; one that fails says so itself. */
@@ -207,8 +198,7 @@ public final class KvGroups {
   private KvGroup start(GroupFolder folder, NodeSettings settings) throws IOException {
     String name = folder.name();
     folder.endDeletion();
-    return KvGroup.start(
-        name, host, port, settings, () -> sharding.timestampsOf(name), askedByOthers, this::denial);
+    return KvGroup.start(name, host, port, settings, scope -> sharding.timestampsOf(name, scope));
   }
 
   /**
@@ -398,15 +388,26 @@ public final class KvGroups {
         : Optional.of(group.replica());
   }
 
-  private RemoteGroup elsewhere(String name, Transactions transactions) {
+  private RemoteGroup elsewhere(String name) {
     NodeSettings settings = host.settings();
+    ClientContext context =
+        new ClientContext(
+            host.id(),
+            host.scheduler(),
+            host.threads(),
+            host.blobs(),
+            first.watches(),
+            port.first().links(),
+            first.membership()::addresses,
+            null,
+            first.state().clock()::millis,
+            false);
+    UUID id = settings.groupId(name);
     return new RemoteGroup(
-        settings.groupId(name),
-        settings.ofGroup(name, settings.dataDir(), List.of(), List.of()),
-        host,
-        port.first().links(),
-        first,
-        transactions);
+        context,
+        id,
+        id,
+        settings.ofGroup(name, settings.dataDir(), List.of(), List.of()).writeLimits());
   }
 
   /* It may live on other nodes. */
@@ -620,34 +621,9 @@ public final class KvGroups {
         first, this::replica, groups.keySet(), sharding, host.settings().requestTimeout());
   }
 
-  /** The same for programs that run no node. */
-  RouteCalls.Routed forCallers() {
-    return new RouteCalls.Routed() {
-      @Override
-      public List<RoutedRange> ranges() {
-        return KvGroups.this.ranges();
-      }
-
-      @Override
-      public String underWay() {
-        return KvGroups.this.underWay();
-      }
-
-      @Override
-      public void move(KeyRange keys, String group, Duration timeout) {
-        KvGroups.this.move(keys, group, timeout);
-      }
-
-      @Override
-      public void split(byte[] key) {
-        KvGroups.this.split(key);
-      }
-
-      @Override
-      public void balance(Duration timeout) {
-        KvGroups.this.balance(timeout);
-      }
-    };
+  /** Finds moments of all groups, for clients. */
+  TimestampSource timestampsOfAll() {
+    return sharding.timestampsOfAll();
   }
 
   /** Ends all of them at once, and takes no more. */
@@ -661,7 +637,6 @@ public final class KvGroups {
         ends.add(end(group));
       }
       CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new)).join();
-      askedByOthers.shutdownNow();
     }
   }
 

@@ -5,23 +5,20 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.MvccSnapshot;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.Opened;
+import io.kvorum.raft.internal.node.RaftPort;
 import io.kvorum.raft.internal.replica.LocalStoreView;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.replica.ReplicaState;
-import io.kvorum.raft.internal.replica.ReplicatedStoreView;
+import io.kvorum.raft.internal.replica.SplitBrain;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Threads;
@@ -31,19 +28,18 @@ import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
 import io.kvorum.store.ArgumentChecks;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One replica of a replicated store, embedded in this process.
@@ -72,26 +68,35 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvNode implements AutoCloseable {
 
+  private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
+  private static final long CALLBACK_SECONDS = 10;
   private static final long CLOSE_SECONDS = 120;
 
   private final Host host;
   private final Replica group;
+  private final KvGroup first;
   private final KvGroups groups;
-  private final NodeShutdown shutdown;
-  private final MvccStore replicatedView;
   private final MvccStore localView;
-  private final ServerStop stop;
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
 
-  KvNode(Host host, ReplicaState state, GroupSeat seat) {
+  /** Starts the node; {@code opened} gets all that it opens, and is closed with its first group. */
+  KvNode(Host host, Opened opened) throws IOException {
     this.host = host;
-    this.stop = new ServerStop(seat, state.machine());
-    this.group = new Replica(host, state, seat);
-    this.groups = new KvGroups(host, seat.port(), group);
-    this.shutdown = new NodeShutdown(host, seat, groups, group, stop);
-    this.replicatedView = new ReplicatedStoreView(state.store());
+    this.group =
+        Replica.open(
+            host,
+            (itself, state, parts) -> RaftPort.open(itself, state, parts).first(),
+            scope -> groups().timestampsOfAll(),
+            opened);
+    AutoCloseable unused = opened.add(this::finishCallbacks);
+    this.first = KvGroup.of(host.settings().cluster(), group);
+    this.groups = new KvGroups(host, group.seat().port(), group);
     this.localView = new LocalStoreView(host.privateStore(), host.reserve());
-    group.start(this::failed);
+    new SplitBrain(
+            group.server(), group.state(), host.directory().identity(), host.settings().bootstrap())
+        .watch(group.seat().port().calls());
+    RouteCalls.register(group.dispatcher(), groups, host.threads().users());
+    group.start();
     groups.start();
     groups.watchOver();
     host.keeper().start();
@@ -117,7 +122,7 @@ public final class KvNode implements AutoCloseable {
 
   /** The replicated store, with the builder's request timeout. */
   public ReplicatedKv kv() {
-    return group.kv();
+    return first.kv();
   }
 
   /**
@@ -144,12 +149,12 @@ public final class KvNode implements AutoCloseable {
    * Closing it does nothing.
    */
   public MvccStore store() {
-    return replicatedView;
+    return first.store();
   }
 
   /** The id of the leader that this replica knows; empty while it knows none. */
   public Optional<String> leader() {
-    return group.leader();
+    return first.leader();
   }
 
   /**
@@ -160,12 +165,12 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException if there is no leader before the timeout; the message says why
    */
   public String awaitLeader(Duration timeout) {
-    return group.awaitLeader(timeout);
+    return first.awaitLeader(timeout);
   }
 
   /** Whether this replica was elected and is ready to take writes, as far as it knows. */
   public boolean isLeader() {
-    return !serving().isClosing() && group.server().isReadyLeader();
+    return first.isLeader();
   }
 
   /**
@@ -177,9 +182,7 @@ public final class KvNode implements AutoCloseable {
    *     why
    */
   public void transferLeadership(String peerId, Duration timeout) {
-    ArgumentChecks.notNull(peerId, "peerId");
-    serving().check();
-    group.leadership().transfer(peerId, timeout);
+    first.transferLeadership(peerId, timeout);
   }
 
   /**
@@ -189,8 +192,7 @@ public final class KvNode implements AutoCloseable {
    * trouble.
    */
   public SortedMap<String, GroupMember> members() {
-    serving().check();
-    return group.membership().members().join();
+    return first.members();
   }
 
   /**
@@ -205,11 +207,7 @@ public final class KvNode implements AutoCloseable {
    *     replica may still become a member, and the call can be repeated
    */
   public void addMember(String id, String address, Duration timeout) {
-    ArgumentChecks.notNull(id, "id");
-    ArgumentChecks.notNull(address, "address");
-    ArgumentChecks.notNull(timeout, "timeout");
-    serving().check();
-    group.membership().change().add(id, Member.of(id, address).address(), timeout);
+    first.addMember(id, address, timeout);
   }
 
   /**
@@ -223,12 +221,7 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException as the two calls do; the call can be repeated
    */
   public void replaceMember(String old, String id, String address, Duration timeout) {
-    ArgumentChecks.notNull(old, "old");
-    ArgumentChecks.notNull(id, "id");
-    ArgumentChecks.notNull(address, "address");
-    ArgumentChecks.notNull(timeout, "timeout");
-    serving().check();
-    group.membership().change().replace(old, id, Member.of(id, address).address(), timeout);
+    first.replaceMember(old, id, address, timeout);
   }
 
   /**
@@ -244,10 +237,7 @@ public final class KvNode implements AutoCloseable {
    *     example that no majority would be left that can be reached
    */
   public void removeMember(String id, Duration timeout) {
-    ArgumentChecks.notNull(id, "id");
-    ArgumentChecks.notNull(timeout, "timeout");
-    serving().check();
-    group.membership().change().remove(id, timeout);
+    first.removeMember(id, timeout);
   }
 
   /**
@@ -256,13 +246,12 @@ public final class KvNode implements AutoCloseable {
    * then on no replica can go back to an older release.
    */
   public int featureLevel() {
-    serving().check();
-    return FeatureLevel.of(group.state().store());
+    return first.featureLevel();
   }
 
   /** The last log entry that can be read in {@link #store()}. */
   public LogPosition appliedPosition() {
-    return group.state().applied().applied();
+    return first.appliedPosition();
   }
 
   /**
@@ -272,10 +261,7 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException if the entry is not applied before the timeout
    */
   public LogPosition awaitApplied(long index, Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
-    serving().check();
-    return Waiting.until(
-        deadline, group.readTimestamps().applied(index, deadline), UnavailableException::new);
+    return first.awaitApplied(index, timeout);
   }
 
   /**
@@ -284,17 +270,7 @@ public final class KvNode implements AutoCloseable {
    * long as reading everything does; writes go on meanwhile.
    */
   public ReplicaHash hash() {
-    serving().check();
-    while (true) {
-      // Replicas collect at their own pace, so all hash what is left when it is done.
-      long watermark = group.state().store().minRetainedTs();
-      group.state().store().compact(watermark, () -> serving().isClosing());
-      try (MvccSnapshot snapshot = group.state().store().snapshot()) {
-        if (group.state().store().minRetainedTs() == watermark) {
-          return new ReplicaHash(snapshot.appliedPosition(), sha256(snapshot));
-        }
-      }
-    }
+    return first.hash();
   }
 
   /**
@@ -305,10 +281,7 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException if there is none before the timeout
    */
   public LogPosition checkpoint(Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
-    serving().check();
-    return Waiting.until(
-        deadline, group.state().machine().checkpoint(timeout), UnavailableException::new);
+    return first.checkpoint(timeout);
   }
 
   /**
@@ -325,9 +298,7 @@ public final class KvNode implements AutoCloseable {
    * @throws KvException if it cannot be written; no part of it stays
    */
   public Backup backup(Path folder) {
-    ArgumentChecks.notNull(folder, "folder");
-    serving().check();
-    return group.backups().take(folder);
+    return first.backup(folder);
   }
 
   /**
@@ -337,9 +308,7 @@ public final class KvNode implements AutoCloseable {
    * @throws java.io.UncheckedIOException if the stream fails
    */
   public void backup(OutputStream out) {
-    ArgumentChecks.notNull(out, "out");
-    serving().check();
-    group.backups().write(out);
+    first.backup(out);
   }
 
   /**
@@ -352,8 +321,7 @@ public final class KvNode implements AutoCloseable {
    *     since the last one
    */
   public ContinuousBackup keepBackups(Path folder, Duration every) {
-    serving().check();
-    return group.backups().keep(folder, every);
+    return first.keepBackups(folder, every);
   }
 
   /**
@@ -363,7 +331,7 @@ public final class KvNode implements AutoCloseable {
    * this replica has neither taken nor kept any. Never blocks.
    */
   public Optional<Duration> backupAge() {
-    return group.backups().age();
+    return first.backupAge();
   }
 
   /**
@@ -378,7 +346,7 @@ public final class KvNode implements AutoCloseable {
    * </ul>
    */
   public SortedMap<String, Long> lostLeases() {
-    return group.state().observation().lostLeases().counts();
+    return first.lostLeases();
   }
 
   /**
@@ -396,17 +364,12 @@ public final class KvNode implements AutoCloseable {
    * restart replays the entries between it and {@link #appliedPosition} from the log.
    */
   public LogPosition durablePosition() {
-    serving().check();
-    return group.state().store().durablePosition();
+    return first.durablePosition();
   }
 
   /** Tells which part of the log this replica keeps, and which part a restart would replay. */
   public LogBacklog logBacklog() {
-    serving().check();
-    return new LogBacklog(
-        group.server().firstIndex(),
-        group.server().lastIndex(),
-        group.state().store().durablePosition().index());
+    return first.logBacklog();
   }
 
   /**
@@ -414,7 +377,7 @@ public final class KvNode implements AutoCloseable {
    * can help. For the liveness probe of your service.
    */
   public HealthAnswer live() {
-    return group.health().live();
+    return first.live();
   }
 
   /**
@@ -424,7 +387,7 @@ public final class KvNode implements AutoCloseable {
    * exchanges of two disks or hosts. The answer comes from memory; nobody is asked.
    */
   public HealthAnswer ready() {
-    return group.health().ready();
+    return first.ready();
   }
 
   /**
@@ -433,27 +396,22 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException if the replica is closed
    */
   public NodeStatistics statistics() {
-    if (serving().isClosing()) {
-      throw serving().refusal();
-    }
-    return group.statistics().now();
+    return first.statistics();
   }
 
   /** Passes the times of calls to an observer from now on. */
   public void addTimeObserver(TimeObserver observer) {
-    ArgumentChecks.notNull(observer, "observer");
-    group.state().observation().times().add(observer);
+    first.addTimeObserver(observer);
   }
 
   /** Removes an observer. Does nothing if it is not there. */
   public void removeTimeObserver(TimeObserver observer) {
-    ArgumentChecks.notNull(observer, "observer");
-    group.state().observation().times().remove(observer);
+    first.removeTimeObserver(observer);
   }
 
   /** The reason why this replica has stopped; empty while it runs. */
   public Optional<Throwable> failure() {
-    return serving().failure();
+    return first.failure();
   }
 
   /**
@@ -469,7 +427,7 @@ public final class KvNode implements AutoCloseable {
   public void close() {
     boolean isFirst = serving().close();
     if (isFirst) {
-      daemon("close", this::shutDown);
+      Threads.start("kvorum-" + id() + "-close", this::shutDown);
     }
     if (host.threads().isOwn() || group.isOwn()) {
       return; // it is waited for itself
@@ -485,35 +443,26 @@ public final class KvNode implements AutoCloseable {
   /* In a thread of its own, so that an interrupt of the caller's leaves nothing half closed. */
   private void shutDown() {
     try {
-      shutdown.run();
+      groups.close(); // first: their last moment needs the commits of the first group
+      group.close();
       closed.complete(null);
     } catch (Throwable e) {
       closed.completeExceptionally(e);
     }
   }
 
-  /* Called once, by the state machine, from one of its threads: so another one stops the server. */
-  private void failed() {
-    stop.afterFailure(group);
-  }
-
-  private void daemon(String job, Runnable work) {
-    Threads.start("kvorum-" + id() + "-" + job, work);
+  /* What they read is still open; bounded, and the stores wait for a read that takes longer. */
+  private void finishCallbacks() throws InterruptedException {
+    if (!host.threads().end(CALLBACK_SECONDS)) {
+      LOG.warn(
+          "{}: callbacks of asynchronous calls still ran {} s after closing",
+          id(),
+          CALLBACK_SECONDS);
+    }
   }
 
   private Serving serving() {
     return group.state().serving();
-  }
-
-  private static String sha256(MvccSnapshot snapshot) {
-    MessageDigest digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
-    snapshot.writeTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
-    return HexFormat.of().formatHex(digest.digest());
   }
 
   /** The settings of a replica. */

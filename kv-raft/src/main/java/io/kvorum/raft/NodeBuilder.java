@@ -12,6 +12,7 @@ import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.raft.internal.clock.MovableClock;
 import io.kvorum.raft.internal.node.Bootstrap;
 import io.kvorum.raft.internal.node.DataDirectory;
+import io.kvorum.raft.internal.node.GroupProfile;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.MemberNames;
 import io.kvorum.raft.internal.node.NodeSettings;
@@ -414,7 +415,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
         listener,
         transport,
         addresses,
-        true);
+        GroupProfile.first(options));
   }
 
   private Bootstrap bootstrap(Member self, int members) {

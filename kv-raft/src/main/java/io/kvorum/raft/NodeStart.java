@@ -15,10 +15,6 @@ import io.kvorum.raft.internal.node.LoneStart;
 import io.kvorum.raft.internal.node.NodeMemory;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
-import io.kvorum.raft.internal.node.RaftPort;
-import io.kvorum.raft.internal.remote.Door;
-import io.kvorum.raft.internal.remote.RouteCalls;
-import io.kvorum.raft.internal.replica.ReplicaState;
 import java.io.IOException;
 import java.net.BindException;
 
@@ -61,13 +57,7 @@ final class NodeStart {
   private KvNode run() {
     NodeMemory memory = NodeMemory.of(settings);
     try {
-      Host host = Host.open(settings, memory, opened);
-      ReplicaState state = ReplicaState.open(host, opened);
-      RouteCalls calls = new RouteCalls(host.threads().users());
-      RaftPort port = RaftPort.open(host, new Door(state, calls::answer, calls::denial), opened);
-      KvNode node = new KvNode(host, state, port.first());
-      calls.connect(node.groups().forCallers(), node.groups()::denial);
-      return node;
+      return new KvNode(Host.open(settings, memory, opened), opened);
     } catch (IOException | RuntimeException | Error e) {
       opened.undo(e);
       if (e instanceof KvException || e instanceof InvalidArgumentException) {

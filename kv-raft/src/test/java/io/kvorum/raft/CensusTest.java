@@ -3,8 +3,8 @@ package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Refusal;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -14,8 +14,8 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.remote.GroupClient;
-import io.kvorum.raft.internal.remote.LocalGroup;
+import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.replica.LocalGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -129,8 +129,8 @@ class OldCatalogTest {
         node.groups().first(),
         dir,
         folder -> RocksMvccStore.open(folder, StoreOptions.defaults()),
-        name -> Optional.of(node.groups().get(name).replica()),
-        (name, transactions) -> {
+        name -> Optional.of(node.groups().get(name).replica().router().group()),
+        name -> {
           throw new AssertionError("each group is here");
         },
         name -> number(node.groups().get(name).replica()),

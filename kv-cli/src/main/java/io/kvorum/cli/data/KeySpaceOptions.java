@@ -32,6 +32,9 @@ public final class KeySpaceOptions {
 
   @Mixin private GroupOption group = new GroupOption();
 
+  @Option(names = "--sharded", description = "use the store over all groups that have routes")
+  private boolean sharded;
+
   @Mixin private TlsFiles tls = new TlsFiles();
 
   @Spec(Spec.Target.MIXEE)
@@ -40,17 +43,13 @@ public final class KeySpaceOptions {
   /** To read from. */
   public KeySpace toRead() {
     Path stopped = stopped();
-    return stopped == null
-        ? RunningMember.reach(addresses, tls.dialling(), group.name())
-        : StoppedStore.open(stopped, Terminal.of(command)::say);
+    return stopped == null ? running() : StoppedStore.open(stopped, Terminal.of(command)::say);
   }
 
   /** To write to as well. */
   public KeySpace toWrite() {
     Path stopped = stopped();
-    return stopped == null
-        ? RunningMember.reach(addresses, tls.dialling(), group.name())
-        : GroupOfOne.start(stopped);
+    return stopped == null ? running() : GroupOfOne.start(stopped);
   }
 
   /**
@@ -61,9 +60,15 @@ public final class KeySpaceOptions {
     if (stopped() != null) {
       return StoreOptions.DEFAULT_MAX_VALUE_BYTES;
     }
-    try (RunningMember member = RunningMember.reach(addresses, tls.dialling(), group.name())) {
+    try (RunningMember member = running()) {
       return member.maxValueBytes();
     }
+  }
+
+  private RunningMember running() {
+    return sharded
+        ? RunningMember.reachSharded(addresses, tls.dialling())
+        : RunningMember.reach(addresses, tls.dialling(), group.name());
   }
 
   /* Null if the group runs. */
@@ -73,7 +78,10 @@ public final class KeySpaceOptions {
           "say where the keys are: --at HOST:PORT for a running group, or --dir DIR for a replica"
               + " that is not running");
     }
-    if (dir != null && !Files.isDirectory(dir)) {
+    if (sharded && (dir != null || group.name() != null)) {
+      throw new InvalidInputException(
+          "--sharded is for all groups of a running cluster: use it with --at, and without --group");
+    } else if (dir != null && !Files.isDirectory(dir)) {
       throw new InvalidInputException("there is no directory " + dir);
     } else if (dir != null && group.name() != null) {
       throw new InvalidInputException(
@@ -96,6 +104,9 @@ public final class KeySpaceOptions {
     given.add(new Argument("--at", String.join(",", addresses)));
     if (group.name() != null) {
       given.add(new Argument("--group", group.name()));
+    }
+    if (sharded) {
+      given.add(new Argument("--sharded", "true"));
     }
     return given;
   }

@@ -3,68 +3,68 @@ package io.kvorum.cli.data;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.tls.Dialling;
-import io.kvorum.raft.internal.tool.RemoteReplica;
+import io.kvorum.raft.internal.tool.RemoteCluster;
 import java.io.InputStream;
-import java.time.Instant;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of a running group, through one of its members. */
+/** The keys of a running cluster, through one of its members. */
 public final class RunningMember implements KeySpace {
 
-  private final RemoteReplica replica;
-  private final Map<String, String> status;
-  private final long reachedMillis; // by the member's clock, which version 0.2.0 does not tell
-  private final long reachedNanos = System.nanoTime();
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private RunningMember(RemoteReplica replica, Map<String, String> status) {
-    this.replica = replica;
-    this.status = status;
-    String clock = status.get("clock");
-    this.reachedMillis =
-        clock == null ? System.currentTimeMillis() : Instant.parse(clock).toEpochMilli();
+  private final RemoteCluster cluster;
+  private final RemoteReplica replica;
+  private final Function<RemoteCluster, ReplicatedKv> store;
+  private final int maxValueBytes;
+  private @Nullable ReplicatedKv kv; // guarded by this
+
+  private RunningMember(
+      RemoteCluster cluster,
+      @Nullable String group,
+      boolean isFirst,
+      Function<RemoteCluster, ReplicatedKv> store) {
+    this.cluster = cluster;
+    this.store = store;
+    this.maxValueBytes = cluster.maxValueBytes(isFirst);
+    try {
+      this.replica = cluster.replica(group);
+    } catch (RuntimeException | Error e) {
+      cluster.close();
+      throw e;
+    }
   }
 
   /**
-   * The first of these members that answers.
+   * One group, through the first of these members that answers.
    *
    * @param group a further group of the nodes; null: their first one
-   * @throws UnavailableException if none does, with the reasons
+   * @throws io.kvorum.api.UnavailableException if none does, with the reasons
    */
   public static RunningMember reach(
       List<String> addresses, Dialling dialling, @Nullable String group) {
-    List<String> silent = new ArrayList<>();
-    for (String address : addresses) {
-      try {
-        return answering(address.strip(), dialling, group);
-      } catch (UnavailableException e) {
-        silent.add(e.getMessage());
-      }
-    }
-    throw new UnavailableException(String.join("; ", silent), null);
+    return new RunningMember(
+        new RemoteCluster(addresses, dialling, TIMEOUT, true),
+        group,
+        group == null,
+        cluster -> cluster.kv(group));
   }
 
-  private static RunningMember answering(
-      String address, Dialling dialling, @Nullable String group) {
-    RemoteReplica replica =
-        group == null
-            ? new RemoteReplica(address, dialling)
-            : RemoteReplica.ofGroup(group, address, dialling);
-    try {
-      return new RunningMember(replica, replica.status());
-    } catch (RuntimeException | Error e) {
-      replica.close();
-      throw e;
-    }
+  /** The same for the sharded store. */
+  static RunningMember reachSharded(List<String> addresses, Dialling dialling) {
+    return new RunningMember(
+        new RemoteCluster(addresses, dialling, TIMEOUT, true), null, false, RemoteCluster::sharded);
   }
 
   /** The member. */
@@ -72,35 +72,54 @@ public final class RunningMember implements KeySpace {
     return replica;
   }
 
+  private synchronized ReplicatedKv kv() {
+    if (kv == null) {
+      kv = store.apply(cluster);
+    }
+    return kv;
+  }
+
   @Override
   public <T> @Nullable T get(
       byte[] key, Function<byte[], T> loaded, Function<InputStream, T> large) {
-    return replica.get(key, loaded, large);
+    try {
+      byte[] value = kv().get(key);
+      return value == null ? null : loaded.apply(value);
+    } catch (LargeValueException e) {
+      try (LargeValue value = kv().openStream(key)) {
+        return value == null ? null : large.apply(value);
+      }
+    }
   }
 
   @Override
   public void forEach(KeyRange range, boolean reverse, Visitor visitor) {
-    replica.forEach(range, reverse, visitor::visit);
+    try (MvccCursor cursor = kv().openCursor(range, reverse, ReadOptions.linearizable())) {
+      boolean goesOn = true;
+      while (goesOn && cursor.next()) {
+        goesOn = visitor.visit(cursor.entry(), cursor.expireAt());
+      }
+    }
   }
 
   @Override
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
-    return replica.write(mutations);
+    return CompletableFuture.completedFuture(mutations)
+        .thenCompose(given -> kv().writeAsync(given));
   }
 
   /** The longest value that the member takes; the most that any takes if it does not tell. */
   int maxValueBytes() {
-    String told = status.get("max_value_bytes");
-    return told == null ? NodeSettings.MAX_VALUE_BYTES : Integer.parseInt(told);
+    return maxValueBytes;
   }
 
   @Override
   public long millis() {
-    return reachedMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - reachedNanos);
+    return cluster.millis();
   }
 
   @Override
   public void close() {
-    replica.close();
+    cluster.close();
   }
 }

@@ -6,7 +6,7 @@ import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.tool.RemoteReplica;
+import io.kvorum.raft.internal.remote.RemoteReplica;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;

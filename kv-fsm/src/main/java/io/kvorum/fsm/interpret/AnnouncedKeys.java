@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RecordCursor;
+import io.kvorum.api.StoreReader;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,7 +18,7 @@ public final class AnnouncedKeys {
   private final Map<ByteBuffer, Long> commitTs = new HashMap<>();
 
   /** As they are now; make it right after the cursor that it is for. */
-  public AnnouncedKeys(CheckpointableStore store, KeyRange range) {
+  public AnnouncedKeys(StoreReader store, KeyRange range) {
     if (range.isEmpty()) {
       return;
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.RecordCursor;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.UploadState;
 import java.nio.ByteBuffer;
@@ -30,7 +30,7 @@ public final class BlobReads {
    * @return the name of the oldest upload of blobs that is not finished, which is the timestamp
    *     with which it began; {@link Long#MAX_VALUE} if there is none
    */
-  public static long visit(CheckpointableStore store, Consumer<Blob> visitor) {
+  public static long visit(StoreReader store, Consumer<Blob> visitor) {
     long oldest = Long.MAX_VALUE;
     try (RecordCursor records = store.openRecords(records())) {
       while (records.next()) {
@@ -45,7 +45,7 @@ public final class BlobReads {
   }
 
   /** Shows every blob of an upload; none if it is not there. */
-  public static void visit(CheckpointableStore store, long upload, Consumer<Blob> visitor) {
+  public static void visit(StoreReader store, long upload, Consumer<Blob> visitor) {
     try (RecordCursor records = openUpload(store, upload)) {
       while (records.next()) {
         blob(records.key(), records.value()).ifPresent(visitor);
@@ -60,7 +60,7 @@ public final class BlobReads {
    * @param longerThan others do not count
    */
   public static Optional<LargeReference> nextInStore(
-      CheckpointableStore store, long after, long longerThan) {
+      StoreReader store, long after, long longerThan) {
     byte[] end = RecordKeys.all(RecordKeys.UPLOAD).end();
     long from = after + 1;
     while (true) {
@@ -104,7 +104,7 @@ public final class BlobReads {
   }
 
   /** The same for a store that is open. */
-  public static List<byte[]> keys(CheckpointableStore store, Set<Blob> blobs) {
+  public static List<byte[]> keys(StoreReader store, Set<Blob> blobs) {
     return keys(
         (range, visitor) -> {
           try (RecordCursor records = store.openRecords(range)) {
@@ -132,7 +132,7 @@ public final class BlobReads {
    *
    * @param upload {@link LargeReference#id}
    */
-  public static RecordCursor openUpload(CheckpointableStore store, long upload) {
+  public static RecordCursor openUpload(StoreReader store, long upload) {
     return store.openRecords(UploadKeys.PARTS.all(upload));
   }
 }

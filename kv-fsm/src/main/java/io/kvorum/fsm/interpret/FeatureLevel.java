@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.Commands;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ public final class FeatureLevel {
   private FeatureLevel() {}
 
   /** That of the group whose log this store has applied. */
-  public static int of(CheckpointableStore store) {
+  public static int of(StoreReader store) {
     return decode(store.getRecord(RecordKeys.level()));
   }
 
@@ -54,7 +54,7 @@ public final class FeatureLevel {
    *
    * @throws StoreFailedException if its level is above {@link #NEWEST}
    */
-  public static void checkKnown(CheckpointableStore store) {
+  public static void checkKnown(StoreReader store) {
     int level = of(store);
     if (level > NEWEST) {
       throw new StoreFailedException(

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import java.nio.ByteBuffer;
@@ -47,7 +47,7 @@ public record Lineage(List<History> histories) {
   }
 
   /** The lineage as far as the store has applied its log. */
-  public static Lineage of(CheckpointableStore store) {
+  public static Lineage of(StoreReader store) {
     return decode(store.getRecord(RecordKeys.lineage()));
   }
 

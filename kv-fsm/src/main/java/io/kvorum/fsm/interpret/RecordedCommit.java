@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
+import io.kvorum.api.StoreReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -53,7 +53,7 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
   /**
    * A timestamp at which the oldest commits that are remembered could be forgotten; empty: none.
    */
-  public static OptionalLong oldest(CheckpointableStore store) {
+  public static OptionalLong oldest(StoreReader store) {
     List<KeyValue> first = store.scanRecords(RecordKeys.all(RecordKeys.COMMITS), 1);
     return first.isEmpty()
         ? OptionalLong.empty()
@@ -68,7 +68,7 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
    *     some 64 KiB of them
    * @throws io.kvorum.api.StoreCorruptException if a record cannot be read
    */
-  public static Page above(CheckpointableStore store, long timestamp, int maxRecords) {
+  public static Page above(StoreReader store, long timestamp, int maxRecords) {
     if (timestamp == Long.MAX_VALUE) {
       return new Page(List.of(), true, 0);
     }

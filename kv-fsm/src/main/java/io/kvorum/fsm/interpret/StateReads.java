@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.RecordCursor;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.SessionState;
 import io.kvorum.fsm.wire.TransactionId;
@@ -32,8 +32,7 @@ public final class StateReads {
    *     Outcome.SequenceForgotten} when that is not remembered; null when it was not carried out so
    *     far, and still can be
    */
-  public static @Nullable Outcome outcomeOf(
-      CheckpointableStore store, long session, long sequence) {
+  public static @Nullable Outcome outcomeOf(StoreReader store, long session, long sequence) {
     // In this order: what was not carried out when the first is read, is not below the floor then.
     byte[] outcomes = store.getRecord(OutcomeTable.keyOf(session, sequence));
     byte[] record = store.getRecord(RecordKeys.session(session));
@@ -50,7 +49,7 @@ public final class StateReads {
    * When a session or a lock may expire next, or something finished may be forgotten: an entry of
    * that time or later sees to it. {@link Long#MAX_VALUE}: never.
    */
-  public static long nextDue(CheckpointableStore store) {
+  public static long nextDue(StoreReader store) {
     byte[] totals = store.getRecord(RecordKeys.totals());
     return totals == null ? Long.MAX_VALUE : Totals.nextDue(totals);
   }
@@ -59,7 +58,7 @@ public final class StateReads {
    * Whether large values may be found, by an entry that asks for the watermark that is in force
    * already, that no read can see any more.
    */
-  public static boolean isSweepDue(CheckpointableStore store) {
+  public static boolean isSweepDue(StoreReader store) {
     long watermark = store.minRetainedTs();
     return watermark > 0
         && !store.scanRecords(RecordKeys.all(RecordKeys.LARGE_VERSION), 1).isEmpty()
@@ -71,12 +70,12 @@ public final class StateReads {
    *
    * @param upload {@link io.kvorum.api.LargeReference#id}
    */
-  public static RecordCursor openUpload(CheckpointableStore store, long upload) {
+  public static RecordCursor openUpload(StoreReader store, long upload) {
     return store.openRecords(UploadKeys.CHUNKS.all(upload));
   }
 
   /** The prepared transaction that will write the key if it commits; empty when none will. */
-  public static Optional<TransactionId> writerOf(CheckpointableStore store, byte[] key) {
+  public static Optional<TransactionId> writerOf(StoreReader store, byte[] key) {
     byte[] lock = store.getRecord(RecordKeys.lock(RecordKeys.WRITE_LOCK, key));
     return lock == null ? Optional.empty() : Optional.of(RecordKeys.holder(lock, 0));
   }
@@ -91,7 +90,7 @@ public final class StateReads {
   public record TwoPhases(int prepared, long lastCommitTs, long holdingsTs) {}
 
   /** How the transactions of two phases are. */
-  public static TwoPhases twoPhases(CheckpointableStore store) {
+  public static TwoPhases twoPhases(StoreReader store) {
     byte[] totals = store.getRecord(RecordKeys.totals());
     return totals == null
         ? new TwoPhases(0, 0, 0)
@@ -108,7 +107,7 @@ public final class StateReads {
   public record Held(long stamp, Optional<Holdings> holdings) {}
 
   /** What the group holds now. */
-  public static Held held(CheckpointableStore store) {
+  public static Held held(StoreReader store) {
     long stamp = 0;
     Optional<Holdings> holdings = Optional.empty();
     // One read: between two of them the holdings may change, or another replica may answer.
@@ -125,7 +124,7 @@ public final class StateReads {
   }
 
   /** The prepared transactions that write keys of the range. */
-  public static Set<TransactionId> writersIn(CheckpointableStore store, KeyRange range) {
+  public static Set<TransactionId> writersIn(StoreReader store, KeyRange range) {
     Set<TransactionId> found = new LinkedHashSet<>();
     if (range.isEmpty()) {
       return found;
@@ -139,7 +138,7 @@ public final class StateReads {
   }
 
   /** The prepared transactions, which are those that hold a lock. */
-  public static Set<TransactionId> prepared(CheckpointableStore store) {
+  public static Set<TransactionId> prepared(StoreReader store) {
     Set<TransactionId> found = new LinkedHashSet<>();
     for (byte space : new byte[] {RecordKeys.WRITE_LOCK, RecordKeys.READ_LOCK}) {
       try (RecordCursor locks = store.openRecords(RecordKeys.all(space))) {
@@ -162,7 +161,7 @@ public final class StateReads {
   /**
    * Up to so many transactions that this group decides, and whose participants may not know how.
    */
-  public static List<TransactionId> unsettled(CheckpointableStore store, int limit) {
+  public static List<TransactionId> unsettled(StoreReader store, int limit) {
     return store.scanRecords(RecordKeys.all(RecordKeys.UNSETTLED), limit).stream()
         .map(record -> RecordKeys.transactionOf(record.key()))
         .toList();
@@ -176,7 +175,7 @@ public final class StateReads {
   public record Routes(long version, byte[] content) {}
 
   /** The catalog of routes; empty while there is none. */
-  public static Optional<Routes> routes(CheckpointableStore store) {
+  public static Optional<Routes> routes(StoreReader store) {
     return Optional.ofNullable(store.getRecord(RecordKeys.routes()))
         .map(
             record ->
@@ -186,8 +185,7 @@ public final class StateReads {
   }
 
   /** What is known of a transaction of two phases; empty: nothing, or nothing any more. */
-  public static Optional<TransactionState> transaction(
-      CheckpointableStore store, TransactionId id) {
+  public static Optional<TransactionState> transaction(StoreReader store, TransactionId id) {
     return Optional.ofNullable(store.getRecord(RecordKeys.transaction(id)))
         .map(TransactionState::decode);
   }

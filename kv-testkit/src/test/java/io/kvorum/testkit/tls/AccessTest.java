@@ -9,17 +9,16 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.kvorum.api.Mutation;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.raft.TlsProperties;
 import io.kvorum.raft.internal.member.Identities;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tls.Transport;
-import io.kvorum.raft.internal.tool.RemoteReplica;
+import io.kvorum.raft.internal.tool.RemoteCluster;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.tls.TestAuthority.TlsFiles;
 import java.nio.file.Path;
@@ -192,14 +191,16 @@ class AccessTest {
   }
 
   private byte @Nullable [] get(int client, int member) {
-    try (RemoteReplica replica = new RemoteReplica(at(member), dialling(client))) {
-      return replica.get(KEY);
+    try (RemoteCluster cluster =
+        new RemoteCluster(List.of(at(member)), dialling(client), Duration.ofSeconds(10), false)) {
+      return cluster.kv(null).get(KEY);
     }
   }
 
   private void put(int client, int member, int bytes) {
-    try (RemoteReplica replica = new RemoteReplica(at(member), dialling(client))) {
-      replica.write(List.of(Mutation.put(KEY, new byte[bytes]))).join();
+    try (RemoteCluster cluster =
+        new RemoteCluster(List.of(at(member)), dialling(client), Duration.ofSeconds(10), false)) {
+      cluster.kv(null).put(KEY, new byte[bytes]);
     }
   }
 

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link #delete} never deletes a blob that was stored since the last {@link #beginRound}.
  * </ol>
  */
-public final class BlobStore {
+public final class BlobStore implements LocalBlobs {
 
   /** The length of every blob of a value but the last. */
   public static final int BLOB_BYTES = 4 * 1024 * 1024;
@@ -93,6 +93,7 @@ public final class BlobStore {
    *     is
    * @throws StoreFailedException if the blob cannot be written
    */
+  @Override
   public void store(Blob blob, ByteBuffer content) {
     synchronized (names) {
       storedInRound.add(blob.sha256()); // first: from now on nobody deletes it
@@ -147,6 +148,7 @@ public final class BlobStore {
    * The bytes of a blob; null if it is not here, or damaged. Damage is reported in the log, and
    * {@link #store} mends it.
    */
+  @Override
   public byte @Nullable [] read(Blob blob) {
     byte[] content = verified(blob.sha256());
     return content != null && content.length == blob.length() ? content : null;
@@ -177,6 +179,7 @@ public final class BlobStore {
   }
 
   /** Whether there is a file for the blob, and its last reading has found no damage. */
+  @Override
   public boolean has(Blob blob) {
     return !damaged.contains(blob.sha256()) && Files.exists(file(blob.sha256()));
   }

@@ -4,13 +4,12 @@ package io.kvorum.raft.internal.blob;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +31,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * @param activity tells whether the node has other things to do
  */
 public record NodeBlobs(
-    BlobStore store,
+    LocalBlobs store,
     BlobBudget budget,
     BlobBudget turns,
     Map<String, Integer> unanswered,
@@ -47,14 +46,14 @@ public record NodeBlobs(
   private static final long CLOSE_SECONDS = 10;
 
   /**
-   * Opens the blobs in a directory, which is made if it is missing.
+   * Of a process that keeps these blobs.
    *
    * @param atOnce how many blobs of callers may be in memory
    */
-  public static NodeBlobs open(String node, Path directory, int atOnce, DiskReserve reserve) {
+  public static NodeBlobs open(String node, LocalBlobs store, int atOnce, DiskReserve reserve) {
     ExecutorService threads = Threads.pool("kvorum-" + node + "-blob", THREADS);
     return new NodeBlobs(
-        BlobStore.open(directory),
+        store,
         new BlobBudget(atOnce),
         new BlobBudget(THREADS),
         new ConcurrentHashMap<>(),

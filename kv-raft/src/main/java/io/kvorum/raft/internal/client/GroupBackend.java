@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.read.AppliedWaiters;
-import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.txn.OpenTransaction;
 import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -21,28 +17,13 @@ import java.util.function.Function;
 public final class GroupBackend
     implements TransactionBackend<GroupBackend.Snapshot, GroupBackend.Run> {
 
-  private final CheckpointableStore store;
+  private final GroupClient group;
   private final GroupWrites writes;
-  private final GroupServer server;
-  private final AppliedWaiters applied;
-  private final TimestampSource readTimestamps;
-  private final Serving serving;
   private final StoreId storeId;
 
-  public GroupBackend(
-      CheckpointableStore store,
-      GroupWrites writes,
-      GroupServer server,
-      AppliedWaiters applied,
-      TimestampSource readTimestamps,
-      Serving serving,
-      StoreId storeId) {
-    this.store = store;
-    this.writes = writes;
-    this.server = server;
-    this.applied = applied;
-    this.readTimestamps = readTimestamps;
-    this.serving = serving;
+  GroupBackend(GroupClient group, StoreId storeId) {
+    this.group = group;
+    this.writes = group.writes();
     this.storeId = storeId;
   }
 
@@ -62,15 +43,11 @@ public final class GroupBackend
    */
   @Override
   public CompletableFuture<Snapshot> begin(Deadline deadline) {
-    serving.check();
-    return leadsWithAllBefore()
-        ? CompletableFuture.completedFuture(new Snapshot(applied.lastCommitTs(), false))
+    group.serving().check();
+    OptionalLong own = group.leaderTimestamp();
+    return own.isPresent()
+        ? CompletableFuture.completedFuture(new Snapshot(own.getAsLong(), false))
         : newest(deadline);
-  }
-
-  /** Whether this replica leads, and has applied all that the leaders before it have answered. */
-  private boolean leadsWithAllBefore() {
-    return server.isReadyLeader() && applied.applied().term() == server.term();
   }
 
   /** A run of a body in this group. */
@@ -104,7 +81,7 @@ public final class GroupBackend
 
   @Override
   public Run open(Snapshot start, Deadline deadline) {
-    return new Run(new OpenTransaction(store, writes.checks(), start.readTs()));
+    return new Run(new OpenTransaction(group.store(), writes.checks(), start.readTs()));
   }
 
   @Override
@@ -146,7 +123,8 @@ public final class GroupBackend
   }
 
   private CompletableFuture<Snapshot> newest(Deadline deadline) {
-    return readTimestamps
+    return group
+        .timestamps()
         .find(ReadOptions.linearizable(), deadline)
         .thenApply(readTs -> new Snapshot(readTs, true));
   }

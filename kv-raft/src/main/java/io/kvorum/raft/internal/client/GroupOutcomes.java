@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RequestId;
 import io.kvorum.api.RequestOutcome;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
@@ -17,7 +17,6 @@ import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.submit.Submitter;
-import io.kvorum.store.ArgumentChecks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -30,7 +29,7 @@ import java.util.function.Function;
  */
 public final class GroupOutcomes {
 
-  private final Function<Deadline, CheckpointableStore> store;
+  private final Function<Deadline, StoreReader> store;
   private final Submitter submitter;
   private final TimestampSource readTimestamps;
   private final CallThreads threads;
@@ -40,7 +39,7 @@ public final class GroupOutcomes {
    * @param store as in {@link GroupReads}
    */
   public GroupOutcomes(
-      Function<Deadline, CheckpointableStore> store,
+      Function<Deadline, StoreReader> store,
       Submitter submitter,
       TimestampSource readTimestamps,
       CallThreads threads,
@@ -53,8 +52,8 @@ public final class GroupOutcomes {
   }
 
   /** Completes on a thread that must not be held up. */
-  CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline) {
-    ArgumentChecks.notNull(id, "id");
+  public CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline) {
+
     serving.check();
     return readTimestamps
         .find(ReadOptions.linearizable(), deadline)

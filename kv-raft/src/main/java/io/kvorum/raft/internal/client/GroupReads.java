@@ -1,185 +1,118 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.CheckpointableStore;
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.ScanPage;
-import io.kvorum.api.ScanToken;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.health.TimeObservers;
 import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.raft.observe.Call;
-import io.kvorum.store.ArgumentChecks;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.LongFunction;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of a replicated store: find the timestamp, then read the local store, in the caller's
- * thread or, for the asynchronous ones, in one of the node's.
+ * The reads of one group: find the timestamp, then read the store. A blocking read does that in the
+ * caller's thread. Futures complete on threads that must not be held up.
  *
  * <p>Time is made by the log: expiries are judged at the read timestamp, not by this host's clock.
  */
-public final class GroupReads {
+public class GroupReads {
 
-  private final Function<Deadline, CheckpointableStore> store;
-  private final TimestampSource readTimestamps;
-  private final CallThreads threads;
-  private final Serving serving;
-  private final TimeObservers times;
+  private final Function<Deadline, StoreReader> store;
   private final LargeReads large;
+  private final TimestampSource timestamps;
+  private final Executor readers;
+  private final Serving serving;
 
   /**
+   * Of a store.
+   *
    * @param store as a call with a deadline reads it: one that asks other nodes ends by then
+   * @param readers read it for the asynchronous calls
    */
   public GroupReads(
-      Function<Deadline, CheckpointableStore> store,
+      Function<Deadline, StoreReader> store,
       LargeReads large,
-      TimestampSource readTimestamps,
-      CallThreads threads,
-      Serving serving,
-      TimeObservers times) {
+      TimestampSource timestamps,
+      Executor readers,
+      Serving serving) {
     this.store = store;
     this.large = large;
-    this.readTimestamps = readTimestamps;
-    this.threads = threads;
+    this.timestamps = timestamps;
+    this.readers = readers;
     this.serving = serving;
-    this.times = times;
   }
 
-  /** The same reads at timestamps that are found in another way. */
-  GroupReads with(TimestampSource other) {
-    return new GroupReads(store, large, other, threads, serving, times);
+  /** Entries, and the timestamp at which they were read. */
+  public record Scanned(List<KeyValue> entries, long timestamp) {}
+
+  /** The same store, read at timestamps that are found in another way. */
+  public final GroupReads with(TimestampSource other) {
+    return new GroupReads(store, large, other, readers, serving);
   }
 
-  byte @Nullable [] get(byte[] key, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.readKey(key);
-    return store.apply(deadline).getAt(key, timestamp(key, options, deadline));
+  public final TimestampSource timestamps() {
+    return timestamps;
   }
 
-  @Nullable LargeValue openStream(byte[] key, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.readKey(key);
-    return large.in(store.apply(deadline)).open(key, timestamp(key, options, deadline));
+  public byte @Nullable [] get(byte[] key, ReadOptions options, Deadline deadline) {
+    return store.apply(deadline).getAt(key, await(find(key, options, deadline), deadline));
   }
 
-  CompletableFuture<byte @Nullable []> getAsync(
+  /** The key must not change afterwards. */
+  public CompletableFuture<byte @Nullable []> getAsync(
       byte[] key, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.readKey(key);
-    byte[] copy = key.clone();
-    return later(
-        Call.GET,
-        () -> readTimestamps.find(copy, options, deadline),
-        ts -> store.apply(deadline).getAt(copy, ts));
+    return find(key, options, deadline)
+        .thenApplyAsync(ts -> store.apply(deadline).getAt(key, ts), readers);
   }
 
-  List<KeyValue> scan(
-      KeyRange range, int limit, boolean reverse, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.range(range);
-    return scanAt(range, limit, reverse, timestamp(range, options, deadline), deadline);
+  public final @Nullable LargeValue openStream(byte[] key, ReadOptions options, Deadline deadline) {
+    return large.in(store.apply(deadline)).open(key, await(find(key, options, deadline), deadline));
   }
 
-  CompletableFuture<List<KeyValue>> scanAsync(
-      KeyRange range, int limit, boolean reverse, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.range(range);
-    return later(
-        Call.SCAN,
-        () -> readTimestamps.find(range, options, deadline),
-        ts -> scanAt(range, limit, reverse, ts, deadline));
-  }
-
-  MvccCursor openCursor(KeyRange range, boolean reverse, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.range(range);
-    return store.apply(deadline).openCursor(range, timestamp(range, options, deadline), reverse);
-  }
-
-  ScanPage page(
+  public Scanned scan(
       KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.range(range);
-    checkPageLimit(limit);
-    return pageAt(range, reverse, limit, timestamp(range, options, deadline), deadline);
+    return scanAt(range, reverse, limit, await(find(range, options, deadline), deadline), deadline);
   }
 
-  CompletableFuture<ScanPage> pageAsync(
+  public CompletableFuture<Scanned> scanAsync(
       KeyRange range, boolean reverse, int limit, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.range(range);
-    checkPageLimit(limit);
-    return later(
-        Call.SCAN,
-        () -> readTimestamps.find(range, options, deadline),
-        ts -> pageAt(range, reverse, limit, ts, deadline));
+    return find(range, options, deadline)
+        .thenApplyAsync(ts -> scanAt(range, reverse, limit, ts, deadline), readers);
   }
 
-  private List<KeyValue> scanAt(
-      KeyRange range, int limit, boolean reverse, long ts, Deadline deadline) {
-    CheckpointableStore now = store.apply(deadline);
-    return reverse ? now.reverseScanAt(range, limit, ts) : now.scanAt(range, limit, ts);
+  public MvccCursor openCursor(
+      KeyRange range, boolean reverse, ReadOptions options, Deadline deadline) {
+    return store
+        .apply(deadline)
+        .openCursor(range, await(find(range, options, deadline), deadline), reverse);
   }
 
-  private ScanPage pageAt(KeyRange range, boolean reverse, int limit, long ts, Deadline deadline) {
-    return page(scanAt(range, limit + 1, reverse, ts, deadline), range, reverse, limit, ts);
+  private Scanned scanAt(KeyRange range, boolean reverse, int limit, long ts, Deadline deadline) {
+    StoreReader now = store.apply(deadline);
+    return new Scanned(
+        reverse ? now.reverseScanAt(range, limit, ts) : now.scanAt(range, limit, ts), ts);
   }
 
-  /**
-   * A page of up to {@code limit} entries, with a token for the rest.
-   *
-   * @param found what a scan has found with a limit that is one higher
-   */
-  public static ScanPage page(
-      List<KeyValue> found, KeyRange range, boolean reverse, int limit, long ts) {
-    if (found.size() <= limit) {
-      return new ScanPage(found, Optional.empty());
-    }
-    byte[] last = found.get(limit - 1).key();
-    KeyRange rest =
-        reverse
-            ? new KeyRange(range.start(), last)
-            : new KeyRange(Arrays.copyOf(last, last.length + 1), range.end());
-    return new ScanPage(found.subList(0, limit), Optional.of(new ScanToken(rest, ts, reverse)));
-  }
-
-  private long timestamp(KeyRange range, ReadOptions options, Deadline deadline) {
+  private CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
     serving.check();
-    return Waiting.until(
-        deadline, readTimestamps.find(range, options, deadline), UnavailableException::new);
+    return timestamps.find(key, options, deadline);
   }
 
-  private long timestamp(byte[] key, ReadOptions options, Deadline deadline) {
+  private CompletableFuture<Long> find(KeyRange range, ReadOptions options, Deadline deadline) {
     serving.check();
-    return Waiting.until(
-        deadline, readTimestamps.find(key, options, deadline), UnavailableException::new);
+    return timestamps.find(range, options, deadline);
   }
 
-  private <T> CompletableFuture<T> later(
-      Call call, Supplier<CompletableFuture<Long>> timestamp, LongFunction<T> read) {
-    return threads.handOver(
-        times.timeUntil(
-            call,
-            () -> {
-              serving.check();
-              return timestamp.get().thenApplyAsync(read::apply, threads.readers());
-            },
-            result -> result));
-  }
-
-  /** Refuses a limit that is none. */
-  public static void checkPageLimit(int limit) {
-    if (limit < 1 || limit == Integer.MAX_VALUE) {
-      throw new InvalidArgumentException(
-          "a page's limit is " + limit + ", allowed are 1 to " + (Integer.MAX_VALUE - 1));
-    }
+  private static long await(CompletableFuture<Long> timestamp, Deadline deadline) {
+    return Waiting.until(deadline, timestamp, UnavailableException::new);
   }
 }

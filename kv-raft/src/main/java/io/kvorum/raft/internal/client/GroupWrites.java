@@ -25,7 +25,6 @@ import io.kvorum.raft.internal.submit.PendingWrite;
 import io.kvorum.raft.internal.submit.Submitter;
 import io.kvorum.raft.internal.submit.Turns;
 import io.kvorum.raft.internal.txn.OpenTransaction;
-import io.kvorum.raft.internal.txn.RunningBody;
 import io.kvorum.store.ArgumentChecks;
 import java.io.InputStream;
 import java.time.Duration;
@@ -49,7 +48,6 @@ public final class GroupWrites {
   private final Duration uploadTimeToLive;
   private final Serving serving;
   private final BlobReplicator parts;
-  private final MapPrefixes prefixes = new MapPrefixes();
 
   /**
    * @param now what a commit's timestamp would be about now
@@ -71,15 +69,6 @@ public final class GroupWrites {
     this.uploadTimeToLive = uploadTimeToLive;
     this.serving = serving;
     this.parts = parts;
-  }
-
-  /**
-   * Refuses a write beside the body of a transaction that runs in this thread.
-   *
-   * @param call the name of the method that would write
-   */
-  void refuseBeside(String call) {
-    RunningBody.refuseWrite(this, call);
   }
 
   /** A write on its way. Its future completes on a thread that must not be held up. */
@@ -129,11 +118,6 @@ public final class GroupWrites {
     return level.has(Request.UPDATES_LEVEL);
   }
 
-  /** Those of the maps that this node has made of the group. */
-  MapPrefixes prefixes() {
-    return prefixes;
-  }
-
   public Submitted deletePrefix(byte[] prefix, Deadline deadline) {
     ArgumentChecks.prefix(prefix, null);
     return submit(new Request.DeletePrefix(prefix, null), deadline);
@@ -144,7 +128,7 @@ public final class GroupWrites {
    *
    * @param put the key and its expiry
    */
-  Commit stream(Mutation.Put put, InputStream value, Duration timeout) {
+  public Commit stream(Mutation.Put put, InputStream value, Duration timeout) {
     ArgumentChecks.writeKey(put.key());
     ArgumentChecks.notNull(value, "value");
     ArgumentChecks.timestamp(put.expireAt(), "expireAt");

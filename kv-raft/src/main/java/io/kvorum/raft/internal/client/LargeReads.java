@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.LargeValue;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Blob;
@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * @param blobs where the bytes are that are kept beside the log
  * @param readers of this node, whose blobs stay
  */
-public record LargeReads(CheckpointableStore store, BlobSource blobs, BlobReaders readers) {
+public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders readers) {
 
   private static final Duration PART_TIMEOUT = Duration.ofSeconds(30);
 
   /** The same from the store as one call sees it. */
-  LargeReads in(CheckpointableStore ofCall) {
+  LargeReads in(StoreReader ofCall) {
     return new LargeReads(ofCall, blobs, readers);
   }
 

@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.runtime.CallerThread;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.UserCode;
+import io.kvorum.raft.internal.txn.RunningBody;
 import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.store.ArgumentChecks;
 import java.util.concurrent.CompletableFuture;
@@ -62,5 +63,14 @@ public final class Transactions {
     return last.transaction().hasListener()
         ? CompletableFuture.supplyAsync(last.end(), threads.users())
         : CompletableFuture.completedFuture(last.end().get());
+  }
+
+  /**
+   * Refuses a write beside the body of one of them that runs in this thread.
+   *
+   * @param call the name of the method that would write
+   */
+  void refuseBeside(String call) {
+    RunningBody.refuseWrite(backend.store(), call);
   }
 }

@@ -13,10 +13,10 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.submit.PendingWrite;
 import io.kvorum.store.ArgumentChecks;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * refusal. Its {@link GroupWrites.Submitted} completes when the log has decided, whether or not the
  * conditions held; {@link #result} then tells which.
  */
-public final class UpdateCall {
+final class UpdateCall {
 
   /** Longer expected values are compared in a transaction, which keeps them out of the log. */
   private static final int EXPECTED_BYTES = 64 * 1024;
@@ -34,7 +34,7 @@ public final class UpdateCall {
   private volatile Outcome.@Nullable Unmet unmet;
   private volatile Outcome.@Nullable Updated updated;
 
-  public UpdateCall(List<Mutation> mutations, List<Update> updates) {
+  UpdateCall(List<Mutation> mutations, List<Update> updates) {
     ArgumentChecks.notNull(mutations, "mutations");
     ArgumentChecks.notNull(updates, "updates");
     updates.forEach(update -> ArgumentChecks.notNull(update, "update"));
@@ -42,7 +42,19 @@ public final class UpdateCall {
     this.updates = List.copyOf(updates);
   }
 
-  public List<Update> updates() {
+  List<Mutation> mutations() {
+    return mutations;
+  }
+
+  /** The one group whose log can apply the whole write; null if it must be a transaction. */
+  Router.@Nullable Target target(Router.Routing routing) {
+    List<Mutation> keys = new ArrayList<>(mutations);
+    updates.forEach(update -> keys.add(new Mutation.Delete(update.key())));
+    Router.Target target = routing.soleTarget(keys);
+    return target != null && suits(target.writes()) ? target : null;
+  }
+
+  List<Update> updates() {
     return updates;
   }
 
@@ -50,7 +62,7 @@ public final class UpdateCall {
    * Whether the log of this group can apply it. If not, it must be a transaction. A new expiry
    * rewrites the whole value, and only a transaction counts those bytes against the limits.
    */
-  public boolean suits(GroupWrites writes) {
+  private boolean suits(GroupWrites writes) {
     return !updates.isEmpty()
         && updates.size() <= InterpreterLimits.WRITE_UPDATES
         && updates.stream().mapToLong(update -> update.expected().length).sum() <= EXPECTED_BYTES
@@ -58,7 +70,7 @@ public final class UpdateCall {
         && writes.appliesUpdates();
   }
 
-  public GroupWrites.Submitted submit(GroupWrites writes, Deadline deadline) {
+  GroupWrites.Submitted submit(GroupWrites writes, Deadline deadline) {
     writes.check(mutations);
     updates.forEach(update -> writes.checks().value(update.value()));
     PendingWrite write = writes.carryOut(new Request.Write(mutations, updates), deadline);
@@ -82,7 +94,7 @@ public final class UpdateCall {
    * @param decided what the submitted write has completed with
    * @param group reads a value that is too long for an outcome
    */
-  public UpdateResult result(Commit decided, Supplier<NodeKv> group) {
+  UpdateResult result(Commit decided, GroupReads group, Deadline deadline) {
     Outcome.Unmet refusal = unmet;
     if (refusal == null) {
       Outcome.Updated done = Objects.requireNonNull(updated);
@@ -91,18 +103,17 @@ public final class UpdateCall {
     return UpdateResult.unmet(
         refusal.index(),
         refusal.isLeftOut()
-            ? group.get().get(keyOf(refusal), ReadOptions.at(refusal.ts()))
+            ? group.get(keyOf(refusal), ReadOptions.at(refusal.ts()), deadline)
             : refusal.found());
   }
 
   /** The same without waiting. */
-  public CompletableFuture<UpdateResult> resultAsync(Commit decided, Supplier<NodeKv> group) {
+  CompletableFuture<UpdateResult> resultAsync(Commit decided, GroupReads group, Deadline deadline) {
     Outcome.Unmet refusal = unmet;
     return refusal == null || !refusal.isLeftOut()
-        ? CompletableFuture.completedFuture(result(decided, group))
+        ? CompletableFuture.completedFuture(result(decided, group, deadline))
         : group
-            .get()
-            .getAsync(keyOf(refusal), ReadOptions.at(refusal.ts()))
+            .getAsync(keyOf(refusal), ReadOptions.at(refusal.ts()), deadline)
             .thenApply(found -> UpdateResult.unmet(refusal.index(), found));
   }
 

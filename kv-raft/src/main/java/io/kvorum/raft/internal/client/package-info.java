@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-
 /**
- * {@code ReplicatedKv} on one group: reads, writes, transactions, large values, and the outcome of
- * a write in doubt.
- *
- * <p>Internal: may change in any release.
+ * The one client. {@link io.kvorum.raft.internal.client.KvClient} checks, times, routes and retries
+ * each call. Its {@link io.kvorum.raft.internal.client.Router} is constant for one group, and
+ * follows the catalog for the sharded store. A {@link io.kvorum.raft.internal.client.GroupClient}
+ * reaches a group through a replica of this node, or over the network.
  */
 @NullMarked
 package io.kvorum.raft.internal.client;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.clock;
 
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.disk;
 
 import io.kvorum.raft.internal.blob.BlobStore;
-import io.kvorum.raft.internal.blob.NodeBlobs;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -48,15 +48,14 @@ public final class Scrubber {
   private long roundNanos;
 
   /** Begins with the parts of large values, and reads on their threads. It ends with the timer. */
-  public static Scrubber start(Scheduler scheduler, NodeBlobs parts) {
-    BlobStore store = parts.store();
+  public static Scrubber start(Scheduler scheduler, BlobStore store, ExecutorService threads) {
     Scrubber scrubber = new Scrubber();
     scrubber.add(
         () ->
             store.find(hash -> true).stream()
                 .<LongSupplier>map(hash -> () -> store.verify(hash))
                 .toList());
-    scrubber.stepAfter(SHORTEST_PAUSE_NANOS, scheduler, parts.threads());
+    scrubber.stepAfter(SHORTEST_PAUSE_NANOS, scheduler, threads);
     return scrubber;
   }
 

@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.health;
 
 import io.kvorum.raft.internal.disk.Fitness;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.observe.HealthAnswer;

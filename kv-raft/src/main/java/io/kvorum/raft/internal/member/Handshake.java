@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.member;
 
 import io.kvorum.raft.internal.clock.GroupClock;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.rpc.HostNames;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
-import io.kvorum.raft.internal.rpc.Refusal;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.member;
 
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.RateLimitedLog;
 import io.kvorum.raft.internal.tls.Right;
@@ -30,7 +30,7 @@ public final class Identities {
   }
 
   /** Whether the one at the other end is proven to be a member, whichever it is. */
-  boolean isMember(PeerIdentity sender) {
+  public boolean isMember(PeerIdentity sender) {
     return sender.isProven() && members.addresses().values().stream().anyMatch(sender::isAt);
   }
 

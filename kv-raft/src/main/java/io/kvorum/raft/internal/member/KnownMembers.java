@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.member;
 
 import io.kvorum.api.GroupMember;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.HashMap;
 import java.util.List;

@@ -8,11 +8,13 @@ import io.kvorum.raft.internal.blob.NodeBlobs;
 import io.kvorum.raft.internal.disk.Scrubber;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.store.MemoryBudget;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.db.BlockCache;
 import java.time.Duration;
+import java.util.concurrent.ExecutorService;
 
 /**
  * What all groups of a node share, but for the port.
@@ -21,6 +23,7 @@ import java.time.Duration;
  * @param privateStore the key space of this replica alone
  * @param scheduler for all that waits
  * @param threads run asynchronous calls, and what users hang on their futures
+ * @param answerers read the stores for other nodes and for clients
  * @param reserve guards the disk
  * @param blobs of large values
  * @param keeper keeps them in step with the groups
@@ -34,6 +37,7 @@ public record Host(
     RocksMvccStore privateStore,
     Scheduler scheduler,
     CallThreads threads,
+    ExecutorService answerers,
     DiskReserve reserve,
     NodeBlobs blobs,
     BlobRepair keeper,
@@ -41,6 +45,7 @@ public record Host(
 
   private static final int MOST_BLOBS = 8;
   private static final Duration FETCH_EVERY = Duration.ofSeconds(5);
+  private static final int ANSWERERS = 4;
   private static final int LOOKS = 10;
 
   /** Opens them; {@code opened} closes them again when a later step of the start fails. */
@@ -62,18 +67,21 @@ public record Host(
     DiskReserve reserve = new DiskReserve(id, settings.diskReserveBytes(), settings.freeBytes());
     long halfInFlight = settings.maxBytes() / 2 / BlobStore.BLOB_BYTES;
     int atOnce = (int) Math.max(2, Math.min(halfInFlight, MOST_BLOBS));
-    NodeBlobs blobs = opened.add(NodeBlobs.open(id, directory.parts(), atOnce, reserve));
+    BlobStore blobStore = BlobStore.open(directory.parts());
+    NodeBlobs blobs = opened.add(NodeBlobs.open(id, blobStore, atOnce, reserve));
     // What an interrupted write has left is looked for as often as such a write may stand still.
     Duration deleteAfter = settings.uploadTimeToLive().dividedBy(LOOKS);
     BlobRepair keeper =
         opened.add(
             new BlobRepair(
                 id,
-                blobs.store(),
+                blobStore,
                 blobs.readers(),
                 () -> GroupFolder.withStore(directory, settings.cluster()),
                 FETCH_EVERY,
                 deleteAfter));
+    ExecutorService answerers = Threads.pool("kvorum-" + id + "-asked", ANSWERERS);
+    AutoCloseable unused = opened.add(answerers::shutdownNow);
     return new Host(
         settings,
         memory,
@@ -82,10 +90,11 @@ public record Host(
         privateStore,
         scheduler,
         new CallThreads(id, scheduler),
+        answerers,
         reserve,
         blobs,
         keeper,
-        Scrubber.start(scheduler, blobs));
+        Scrubber.start(scheduler, blobStore, blobs.threads()));
   }
 
   /**
@@ -111,6 +120,7 @@ public record Host(
         privateStore,
         opened.add(scheduler.share()),
         threads,
+        answerers,
         reserve,
         blobs,
         keeper,

@@ -4,9 +4,9 @@ package io.kvorum.raft.internal.node;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.member.StoredMembers;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -139,7 +139,7 @@ public final class Joining {
   private static PeerLinks link(NodeSettings settings, String address) {
     return PeerLinks.to(
         address,
-        settings.isFirst() ? null : group(settings),
+        settings.profile().name() == null ? null : group(settings),
         settings.transport().dialling(),
         LONGEST_ANSWER_BYTES,
         settings.requestTimeout());

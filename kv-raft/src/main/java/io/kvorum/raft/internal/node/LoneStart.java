@@ -2,11 +2,10 @@
 package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.rpc.HistoryPrefix;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerGrammar;
-import io.kvorum.raft.internal.rpc.PeerRequest;
-import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.protocol.Addressed;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.rpc.RpcServer;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -129,10 +127,7 @@ public final class LoneStart {
                         RaftServerProtocolServiceGrpc.getRequestVoteMethod(), LoneStart::readOne)
                     .build())
             .intercept(calls);
-    RpcServer endpoint =
-        new RpcServer(
-            (message, sender) ->
-                HistoryPrefix.answer(null, message, request -> answer(request, sender)));
+    RpcServer endpoint = RpcServer.of(this::answer);
     try {
       return settings.transport().secure(endpoint.addTo(server), longest).build().start();
     } catch (IOException e) {
@@ -146,22 +141,17 @@ public final class LoneStart {
   }
 
   /* A member that has just started greets before it asks for votes. Probes come sooner than Ratis's requests. */
-  private CompletableFuture<ByteString> answer(ByteString message, PeerIdentity sender) {
-    PeerAnswer answer = new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting");
-    try {
-      PeerRequest request =
-          PeerGrammar.groupOf(message).isEmpty() ? PeerGrammar.decodeRequest(message) : null;
-      if (request instanceof PeerRequest.Greeting greeting
-          && greeting.remembers()
-          && greeting.members().contains(settings.self().id())) {
-        called(greeting.asker(), List.of(greeting.address()), sender);
-      } else if (request instanceof PeerRequest.TermProbe probe && !probe.asker().isEmpty()) {
-        called(probe.asker(), List.of(), sender);
-      }
-    } catch (IOException e) {
-      answer = new PeerAnswer.Refused(Refusal.INVALID, String.valueOf(e.getMessage()));
+  private CompletableFuture<PeerAnswer> answer(Addressed addressed, PeerIdentity sender) {
+    PeerRequest request = addressed.group() == null ? addressed.request() : null;
+    if (request instanceof PeerRequest.Greeting greeting
+        && greeting.remembers()
+        && greeting.members().contains(settings.self().id())) {
+      called(greeting.asker(), List.of(greeting.address()), sender);
+    } else if (request instanceof PeerRequest.TermProbe probe && !probe.asker().isEmpty()) {
+      called(probe.asker(), List.of(), sender);
     }
-    return CompletableFuture.completedFuture(PeerGrammar.encode(answer));
+    return CompletableFuture.completedFuture(
+        new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting"));
   }
 
   private static void close(Server server) {

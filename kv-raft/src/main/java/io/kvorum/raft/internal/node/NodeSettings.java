@@ -5,6 +5,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.checkpoint.LogTail;
+import io.kvorum.raft.internal.client.WriteLimits;
 import io.kvorum.raft.internal.log.BoundedTail;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.tls.Transport;
@@ -42,8 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param listener of the user; null: none
  * @param addresses the user's code that tells where a member is reached, by name; null when the
  *     names in the settings are enough
- * @param isFirst whether it is of the first group of its node; another one has a lower limit for
- *     values, so that it costs little memory
+ * @param profile what sets the group apart from the others of its node
  * @param route stands around the node's ways into the log, to put faults into it
  */
 public record NodeSettings(
@@ -71,7 +71,7 @@ public record NodeSettings(
     @Nullable NodeListener listener,
     Transport transport,
     @Nullable Function<String, Optional<String>> addresses,
-    boolean isFirst) {
+    GroupProfile profile) {
 
   /** The longest value that fits into a log entry, whatever the store allows. */
   public static final int MAX_VALUE_BYTES = 256 * 1024 * 1024;
@@ -79,17 +79,28 @@ public record NodeSettings(
   /** No settings allow a longer log entry. */
   public static final int LONGEST_ENTRY_BYTES = MAX_VALUE_BYTES + 2 * 1024 * 1024;
 
-  private static final int GROUP_VALUE_BYTES = 1024 * 1024;
   private static final long LONGEST_TAIL_ENTRIES = 10_000;
   private static final long TAIL_ROOM_BYTES = 256L * 1024 * 1024;
-  private static final int COMMAND_SLACK_BYTES = 1024 * 1024;
+
+  /** A command may be longer than its longest value by so much. */
+  public static final int COMMAND_SLACK_BYTES = 1024 * 1024;
+
   private static final int ENTRY_SLACK_BYTES = 64 * 1024;
 
   /** The longest command: any one value with its key fits, many together may not. */
   public int maxCommandBytes() {
-    int longest = storeOptions.maxValueBytes();
-    return (isFirst ? Math.max(longest, StoreOptions.DEFAULT_MAX_VALUE_BYTES) : GROUP_VALUE_BYTES)
-        + COMMAND_SLACK_BYTES;
+    return profile.entryValueBytes() + COMMAND_SLACK_BYTES;
+  }
+
+  /** The bounds of this node's writes to the group. */
+  public WriteLimits writeLimits() {
+    return new WriteLimits(
+        maxRequests,
+        maxBytes,
+        maxCommandBytes(),
+        storeOptions.maxValueBytes(),
+        sessionTimeToLive,
+        uploadTimeToLive);
   }
 
   /** The longest log entry: a command and what Raft writes around it. */
@@ -114,7 +125,7 @@ public record NodeSettings(
   }
 
   /** The id of the Raft group of a cluster. */
-  static UUID idOf(String cluster) {
+  public static UUID idOf(String cluster) {
     return UUID.nameUUIDFromBytes(cluster.getBytes(StandardCharsets.UTF_8));
   }
 
@@ -176,8 +187,9 @@ public record NodeSettings(
         List.copyOf(itsMembers),
         clusterOf(name),
         storeOptions
-            .withMaxValueBytes(Math.min(storeOptions.maxValueBytes(), GROUP_VALUE_BYTES))
-            .withMemoryBudget(MemoryBudget.lowestForStore(GROUP_VALUE_BYTES)),
+            .withMaxValueBytes(
+                Math.min(storeOptions.maxValueBytes(), GroupProfile.SMALL_ENTRY_VALUE_BYTES))
+            .withMemoryBudget(MemoryBudget.lowestForStore(GroupProfile.SMALL_ENTRY_VALUE_BYTES)),
         requestTimeout,
         electionMin,
         electionMax,
@@ -197,7 +209,7 @@ public record NodeSettings(
         null,
         transport,
         addresses,
-        false);
+        GroupProfile.further(name));
   }
 
   /** The same with another port for the only member. */
@@ -232,6 +244,6 @@ public record NodeSettings(
         listener,
         transport,
         addresses,
-        isFirst);
+        profile);
   }
 }

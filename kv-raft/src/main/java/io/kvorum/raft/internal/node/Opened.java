@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import io.kvorum.api.KvException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** The parts of a node that a start has opened. When a later step fails, they are closed again. */
+/** What the start of a replica has opened, to be closed at its end or when a later step fails. */
 public final class Opened {
 
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
@@ -23,6 +24,19 @@ public final class Opened {
       } catch (Exception e) {
         failure.addSuppressed(e);
       }
+    }
+  }
+
+  /**
+   * Closes everything in the same order, each whatever becomes of the others; throws the first
+   * failure.
+   */
+  public void close() {
+    KvException failures = new KvException("the replica was not closed cleanly");
+    undo(failures);
+    Throwable[] all = failures.getSuppressed();
+    if (all.length > 0) {
+      throw all[0] instanceof RuntimeException first && all.length == 1 ? first : failures;
     }
   }
 }

@@ -8,6 +8,10 @@ import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.member.KnownMembers;
 import io.kvorum.raft.internal.member.PortGuard;
 import io.kvorum.raft.internal.member.VotingEligibility;
+import io.kvorum.raft.internal.protocol.Addressed;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.ratis.Appenders;
 import io.kvorum.raft.internal.ratis.AppendsInTurn;
 import io.kvorum.raft.internal.ratis.Followers;
@@ -16,12 +20,8 @@ import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.ratis.Heartbeats;
 import io.kvorum.raft.internal.ratis.RaftConnections;
 import io.kvorum.raft.internal.ratis.Roster;
-import io.kvorum.raft.internal.rpc.HistoryPrefix;
 import io.kvorum.raft.internal.rpc.Keepalive;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerGrammar;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.Refusal;
 import io.kvorum.raft.internal.rpc.RpcServer;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tls.PeerIdentity;
@@ -44,7 +44,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The port of a node: the Raft server behind it, who may speak to it, and the connections to the
@@ -95,15 +95,12 @@ public final class RaftPort {
       appends.remove(id);
     }
 
-    CompletableFuture<ByteString> answer(ByteString request, PeerIdentity sender) {
-      UUID id = PeerGrammar.groupOf(request).orElse(null);
-      HostedGroup group = groups.get(id == null ? first : id);
-      if (group == null) {
-        return CompletableFuture.completedFuture(
-            PeerGrammar.encode(
-                new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this node does not host the group")));
-      }
-      return group.answer(id == null ? request : PeerGrammar.withoutGroup(request), sender);
+    CompletableFuture<PeerAnswer> answer(Addressed addressed, PeerIdentity sender) {
+      HostedGroup group = groups.get(addressed.group() == null ? first : addressed.group());
+      return group == null
+          ? CompletableFuture.completedFuture(
+              new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this node does not host the group"))
+          : group.answer(addressed.request(), sender);
     }
   }
 
@@ -128,15 +125,8 @@ public final class RaftPort {
         new Heartbeats(
             followers, hosted.servers()::get, guard::mayPass, settings.electionMin().toMillis());
     RpcServer endpoint =
-        new RpcServer(
-            (message, sender) ->
-                HistoryPrefix.answer(
-                    identity.history(),
-                    message,
-                    request ->
-                        PeerGrammar.isForGroups(request)
-                            ? heartbeats.answer(request, sender)
-                            : hosted.answer(request, sender)));
+        RpcServer.of((request, sender) -> answer(request, sender, identity.history()));
+
     Parameters parameters = new Parameters();
     Transport transport = settings.transport();
     this.releaseHost = transport.serve(settings.self().host());
@@ -188,6 +178,16 @@ public final class RaftPort {
             Keepalive.PERIOD_NANOS,
             new RaftConnections(services, hosted.servers().values(), followers)::look);
     this.first = seat(server, members, links, eligibility);
+  }
+
+  private CompletableFuture<PeerAnswer> answer(
+      Addressed addressed, PeerIdentity sender, @Nullable UUID history) {
+    if (history != null && addressed.history() != null && !history.equals(addressed.history())) {
+      return CompletableFuture.completedFuture(new PeerAnswer.OtherHistory());
+    }
+    return addressed.request() instanceof PeerRequest.Heartbeats beats
+        ? heartbeats.answer(beats, sender)
+        : hosted.answer(addressed, sender);
   }
 
   private GroupSeat seat(

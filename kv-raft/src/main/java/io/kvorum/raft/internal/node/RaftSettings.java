@@ -19,7 +19,6 @@ public final class RaftSettings {
 
   private static final int MIB = 1024 * 1024;
   public static final int SEGMENT_BYTES = 4 * MIB;
-  private static final int SMALL_STEP_BYTES = MIB / 4;
   private static final int SNAPSHOT_CHUNK_BYTES = 4 * MIB;
   /* Pairs of a pause, drawn anew between its half and its one and a half, and how often it is. */
   private static final String PAUSES_AFTER_ERRORS = "1ms, 10, 250ms, 2000000000";
@@ -98,9 +97,8 @@ public final class RaftSettings {
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(raft, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(raft, SizeInBytes.valueOf(SEGMENT_BYTES));
     // Smaller steps change neither speed nor bytes with many writers, and cost a lone one more.
-    // Of the other groups of a node most are idle, and should take little of the disk.
     RaftServerConfigKeys.Log.setPreallocatedSize(
-        raft, SizeInBytes.valueOf(node.isFirst() ? SEGMENT_BYTES : SMALL_STEP_BYTES));
+        raft, SizeInBytes.valueOf(node.profile().preallocatedBytes()));
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(raft, 8);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
         raft, SizeInBytes.valueOf(memory.segmentCache()));

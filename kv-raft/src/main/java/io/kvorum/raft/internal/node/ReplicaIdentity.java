@@ -121,7 +121,7 @@ public final class ReplicaIdentity implements Memory {
                 + " holds the data of a group of one, which does not join another group; leave join"
                 + " out, or move the directory away");
       }
-      checkParts(directory, log, properties, settings.isFirst());
+      checkParts(directory, log, properties, settings.profile().hasLocalStore());
     } else if (lock.isMarked()) {
       throw new StoreCorruptException(
           file
@@ -181,7 +181,7 @@ public final class ReplicaIdentity implements Memory {
    * All parts are made before the replica first takes part, so one that is missing was lost. The
    * replicated store is not asked for: the log and its checkpoints bring it back, or say what lacks.
    */
-  private static void checkParts(Path directory, Path log, Properties found, boolean isFirst) {
+  private static void checkParts(Path directory, Path log, Properties found, boolean mayHaveLocal) {
     boolean tookPart =
         found.containsKey(START) && Boolean.parseBoolean(found.getProperty(REMEMBERS));
     if (!tookPart && !Files.exists(log)) {
@@ -189,7 +189,7 @@ public final class ReplicaIdentity implements Memory {
     }
     // Only the first group of a node has one. A command may start another as if it was that.
     Path local = directory.resolve("local");
-    boolean hasLocal = isFirst && !Files.exists(directory.resolve(GroupFolder.FILE));
+    boolean hasLocal = mayHaveLocal && !Files.exists(directory.resolve(GroupFolder.FILE));
     for (Path part : hasLocal ? List.of(log, local) : List.of(log)) {
       if (!Files.exists(part)) {
         throw new StoreCorruptException(

@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.api.GroupMember;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.Optional;
 import java.util.SortedMap;

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerGrammar;
-import io.kvorum.raft.internal.rpc.PeerRequest;
-import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
@@ -140,24 +138,18 @@ public final class Heartbeats implements AutoCloseable {
   }
 
   /** Hands heartbeats to the groups of this node. The future never fails. */
-  public CompletableFuture<ByteString> answer(ByteString request, PeerIdentity sender) {
+  public CompletableFuture<PeerAnswer> answer(PeerRequest.Heartbeats request, PeerIdentity sender) {
     List<CompletableFuture<ByteString>> replies = new ArrayList<>();
-    try {
-      for (ByteString beat :
-          ((PeerRequest.Heartbeats) PeerGrammar.decodeRequest(request)).beats()) {
-        replies.add(
-            reply(beat, sender)
-                .thenApply(AppendEntriesReplyProto::toByteString)
-                .completeOnTimeout(ByteString.EMPTY, periodMillis, TimeUnit.MILLISECONDS)
-                .exceptionally(e -> ByteString.EMPTY));
-      }
-    } catch (IOException e) {
-      return CompletableFuture.completedFuture(
-          PeerGrammar.encode(new PeerAnswer.Refused(Refusal.INVALID, String.valueOf(e))));
+    for (ByteString beat : request.beats()) {
+      replies.add(
+          reply(beat, sender)
+              .thenApply(AppendEntriesReplyProto::toByteString)
+              .completeOnTimeout(ByteString.EMPTY, periodMillis, TimeUnit.MILLISECONDS)
+              .exceptionally(e -> ByteString.EMPTY));
     }
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
         .thenApply(nothing -> replies.stream().map(CompletableFuture::join).toList())
-        .thenApply(all -> PeerGrammar.encode(new PeerAnswer.Heartbeats(all)));
+        .thenApply(PeerAnswer.Heartbeats::new);
   }
 
   private CompletableFuture<AppendEntriesReplyProto> reply(ByteString beat, PeerIdentity sender) {

@@ -3,10 +3,10 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
-import io.kvorum.raft.internal.rpc.Refusal;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.Collections;
 import java.util.SortedMap;

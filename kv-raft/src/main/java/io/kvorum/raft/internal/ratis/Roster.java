@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.GroupMember.Role;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.read;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.Lineage;
 import java.util.List;
 
@@ -15,10 +15,10 @@ public final class ForkCheck {
   /** A lineage that is final for the timestamps up to one. */
   private record Known(long upToTs, Lineage lineage) {}
 
-  private final CheckpointableStore store;
+  private final StoreReader store;
   private volatile Known known = new Known(0, new Lineage(List.of()));
 
-  public ForkCheck(CheckpointableStore store) {
+  public ForkCheck(StoreReader store) {
     this.store = store;
   }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.read;
 
-import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.protocol.NotConfirmedException;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.read;
 
+import io.kvorum.raft.internal.protocol.NotConfirmedException;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Set;

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.read;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;

@@ -2,13 +2,14 @@
 package io.kvorum.raft.internal.read;
 
 import io.kvorum.api.KvException;
+import io.kvorum.raft.internal.protocol.NotConfirmedException;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.ratis.Absence;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.ratis.Voters;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
-import io.kvorum.raft.internal.rpc.Refusal;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.OptionalLong;

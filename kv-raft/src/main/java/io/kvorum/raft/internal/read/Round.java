@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.read;
 
+import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.ratis.Voters;
 import java.util.Collection;
 import java.util.HashSet;

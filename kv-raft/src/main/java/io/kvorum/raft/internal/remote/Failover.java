@@ -3,42 +3,42 @@ package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Status;
+import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.raft.internal.tool.Parts;
-import java.io.IOException;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a group that lives on other nodes, as those who answer. One that does not answer,
- * is behind or has failed is not the last word: another one is asked until the deadline of the
- * question. Thread-safe.
+ * Makes calls that change nothing to the members of a remote group. A member that is silent, behind
+ * or broken is not the last word: another one is asked until the deadline. Thread-safe.
  */
 final class Failover {
 
   private static final long LONGEST_MILLIS = 4_000;
   private static final long SHORTEST_MILLIS = 200;
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Backoff BACKOFF = Backoff.ofMillis(5, 40);
 
-  /** Reads an answer. */
-  interface Reading<T> {
-    T of(Parts.Reader answer) throws IOException;
-  }
+  /** A result, and the member that gave it. */
+  record Answered(String member, ResultProto result) {}
 
   private final LeaderCache leaderCache;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
@@ -47,8 +47,10 @@ final class Failover {
   private final AtomicLong reached = new AtomicLong();
 
   /**
+   * Of one group.
+   *
    * @param links ask a replica of the group
-   * @param serving whether this node takes calls
+   * @param serving whether this process takes calls
    */
   Failover(
       LeaderCache leaderCache,
@@ -66,143 +68,146 @@ final class Failover {
     return reached.get();
   }
 
-  /** Notes a timestamp that a member has told; returns it. */
+  /** Notes a timestamp that a member has come to; returns it. */
   long reached(long ts) {
     long unused = reached.accumulateAndGet(ts, Math::max);
     return ts;
   }
 
-  /**
-   * Asks, and waits for the answer.
-   *
-   * @throws UnavailableException if no member could answer before the deadline; the cause is what
-   *     the last one has said
-   */
-  <T> T ask(Parts.Writer question, Deadline deadline, Reading<T> reading) {
-    ByteString message = question.message();
-    return read(
-        Waiting.until(deadline, ask(millis -> message, deadline), UnavailableException::new),
-        reading);
+  /** A read, see {@link #ask}. */
+  CompletableFuture<Answered> read(
+      BiFunction<CallProto.Builder, ReadProto.Builder, CallProto.Builder> kind,
+      ReadProto.Builder read,
+      Deadline deadline) {
+    return ask(
+        millis -> kind.apply(CallProto.newBuilder(), read.setTimeoutMillis(millis)).build(),
+        deadline);
   }
 
-  /** Reads what has come as an answer. */
-  static <T> T read(Parts.Reader answer, Reading<T> reading) {
-    try {
-      return reading.of(answer);
-    } catch (IOException e) {
-      throw unreadable(e);
-    }
+  /** The same, waited for. */
+  ResultProto await(
+      BiFunction<CallProto.Builder, ReadProto.Builder, CallProto.Builder> kind,
+      ReadProto.Builder read,
+      Deadline deadline) {
+    return Waiting.until(deadline, read(kind, read, deadline), UnavailableException::new).result();
   }
 
   /**
-   * Asks without waiting.
+   * Makes a call. The future fails with UnavailableException if no member could answer before the
+   * deadline; the cause is what the last one has said.
    *
-   * @param question for a member that has so many milliseconds to answer
+   * @param call for a member that has so many milliseconds to answer
    */
-  CompletableFuture<Parts.Reader> ask(LongFunction<ByteString> question, Deadline deadline) {
-    return new Search(question, deadline).next();
+  CompletableFuture<Answered> ask(LongFunction<CallProto> call, Deadline deadline) {
+    serving.check();
+    Search search = new Search(call, deadline);
+    search.next();
+    return search.end;
   }
 
-  /** One question on its way from member to member. Its steps come one after the other. */
+  /** Makes a call that only this member can answer, once. */
+  CompletableFuture<ResultProto> askOne(String member, CallProto.Builder call, Deadline deadline) {
+    return CallEffect.READS.result(
+        member,
+        links
+            .apply(member, new PeerRequest.Call(call.build()))
+            .orTimeout(share(deadline), TimeUnit.MILLISECONDS));
+  }
+
+  /* Half of the time that is left, so that another member can be asked, too. */
+  private static long share(Deadline deadline) {
+    long left = Math.max(1, deadline.remainingMillis());
+    return Math.min(LONGEST_MILLIS, Math.max(left / 2, Math.min(left, SHORTEST_MILLIS)));
+  }
+
+  /** One call on its way from member to member. Its steps come one after the other. */
   private final class Search {
 
-    private final LongFunction<ByteString> question;
+    final CompletableFuture<Answered> end = new CompletableFuture<>();
+    private final LongFunction<CallProto> call;
     private final Deadline deadline;
-    private final Set<String> asked = new TreeSet<>(); // since all were
+    private final Set<String> asked = new HashSet<>(); // since all were
     private String trouble = "no time was left";
     private @Nullable Throwable troubleCause;
+    private int retries;
 
-    Search(LongFunction<ByteString> question, Deadline deadline) {
-      this.question = question;
+    Search(LongFunction<CallProto> call, Deadline deadline) {
+      this.call = call;
       this.deadline = deadline;
     }
 
-    CompletableFuture<Parts.Reader> next() {
-      serving.check();
-      if (deadline.hasPassed()) {
-        return giveUp();
+    void next() {
+      try {
+        serving.checkQuietly();
+        if (deadline.hasPassed()) {
+          giveUp();
+          return;
+        }
+        Optional<String> member = leaderCache.member(asked);
+        if (member.isEmpty() && !asked.isEmpty()) {
+          asked.clear();
+          member = leaderCache.member(asked);
+        }
+        if (member.isPresent()) {
+          ask(member.get());
+        } else {
+          leaderCache.poll();
+          again(
+              troubleCause == null ? "no node is known that has the group" : trouble, troubleCause);
+        }
+      } catch (RuntimeException e) {
+        end.completeExceptionally(e);
       }
-      Optional<String> member = leaderCache.member(asked);
-      if (member.isEmpty() && !asked.isEmpty()) {
-        asked.clear();
-        member = leaderCache.member(asked);
-      }
-      if (member.isEmpty()) {
-        leaderCache.look();
-        return again("no node is known that has the group", null);
-      }
-      return ask(member.get());
     }
 
-    private CompletableFuture<Parts.Reader> ask(String member) {
+    private void ask(String member) {
       asked.add(member);
-      long patience = patience();
-      // It can say what holds it up while somebody listens.
-      ByteString message = question.apply(Math.max(1, patience - patience / 8));
-      return links
-          .apply(member, new PeerRequest.Call(message))
-          .orTimeout(patience, TimeUnit.MILLISECONDS)
-          .<Supplier<CompletableFuture<Parts.Reader>>>handle(
-              (answer, error) -> {
-                Throwable problem = error;
-                if (answer instanceof PeerAnswer.Result result) {
-                  try {
-                    Parts.Reader content = read(result.content());
-                    return () -> CompletableFuture.completedFuture(content);
-                  } catch (RuntimeException e) {
-                    if (!Problem.isOfReplica(e)) {
-                      return () -> CompletableFuture.failedFuture(e);
-                    }
-                    problem = e;
-                  }
+      long millis = share(deadline);
+      // With an eighth less, the member can say what holds it up while this still listens.
+      CompletableFuture<PeerAnswer> answer =
+          links.apply(member, new PeerRequest.Call(call.apply(Math.max(1, millis - millis / 8))));
+      Future<?> timeout =
+          scheduler.after(
+              TimeUnit.MILLISECONDS.toNanos(millis),
+              () -> answer.completeExceptionally(new TimeoutException()));
+      scheduler.watch(
+          answer.handle(
+              (told, error) -> {
+                if (timeout != null) {
+                  timeout.cancel(false);
                 }
-                leaderCache.doubt(member);
-                String why = member + ": " + reason(answer, problem);
-                Throwable cause = problem;
-                return () -> again(why, cause);
-              })
-          .thenCompose(Supplier::get);
+                answered(member, told, error);
+                return member;
+              }));
     }
 
-    /* Half of the time that is left, so that another one can be asked, too. */
-    private long patience() {
-      long left = Math.max(1, deadline.remainingMillis());
-      return Math.min(LONGEST_MILLIS, Math.max(left / 2, Math.min(left, SHORTEST_MILLIS)));
+    private void answered(String member, @Nullable PeerAnswer answer, @Nullable Throwable error) {
+      if (answer instanceof PeerAnswer.Result result) {
+        end.complete(new Answered(member, result.result()));
+      } else if (answer instanceof PeerAnswer.Refused refused
+          && !Status.isOfReplica(refused.status())) {
+        end.completeExceptionally(refused.exception());
+      } else {
+        Throwable why =
+            answer instanceof PeerAnswer.Refused refused
+                ? refused.exception()
+                : error == null ? new KvException("it has answered " + answer) : error;
+        leaderCache.doubt(member);
+        again(member + ": " + CompletionCause.reason(why), why);
+      }
     }
 
-    private CompletableFuture<Parts.Reader> again(String why, @Nullable Throwable cause) {
+    private void again(String why, @Nullable Throwable cause) {
       trouble = why;
       troubleCause = cause;
-      CompletableFuture<Boolean> pause = new CompletableFuture<>();
-      if (deadline.remainingNanos() <= PAUSE_NANOS
-          || scheduler.after(PAUSE_NANOS, () -> pause.completeAsync(() -> true)) == null) {
-        return giveUp();
+      if (!scheduler.retry(BACKOFF, retries++, deadline, this::next)) {
+        giveUp();
       }
-      return pause.thenCompose(passed -> next());
     }
 
-    private CompletableFuture<Parts.Reader> giveUp() {
-      return CompletableFuture.failedFuture(
+    private void giveUp() {
+      end.completeExceptionally(
           new UnavailableException("the group could not be asked: " + trouble, troubleCause));
     }
-  }
-
-  private static Parts.Reader read(ByteString answer) {
-    try {
-      return Problem.result(answer);
-    } catch (IOException e) {
-      throw unreadable(e);
-    }
-  }
-
-  private static KvException unreadable(IOException e) {
-    return new KvException("a node has answered what cannot be read", e);
-  }
-
-  private static String reason(@Nullable PeerAnswer answer, @Nullable Throwable problem) {
-    if (problem != null) {
-      return CompletionCause.reason(problem);
-    }
-    return answer instanceof PeerAnswer.Refused refused ? refused.why() : String.valueOf(answer);
   }
 }

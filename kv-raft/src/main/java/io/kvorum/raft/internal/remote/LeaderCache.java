@@ -2,15 +2,15 @@
 package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.GroupMember;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,108 +26,134 @@ final class LeaderCache {
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
+   * The last answers.
+   *
+   * @param members the address of each, by name
    * @param voters as the leader has told them
    */
   private record Known(
-      List<String> members, Set<String> voters, @Nullable String leader, long at) {}
+      SortedMap<String, String> members, Set<String> voters, @Nullable String leader, long at) {}
 
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
   private final Supplier<Set<String>> nodes;
   private final Scheduler scheduler;
-  private final AtomicBoolean looking = new AtomicBoolean();
+  private final AtomicBoolean polling = new AtomicBoolean();
   private final AtomicInteger next = new AtomicInteger();
-  private volatile Known known =
-      new Known(List.of(), Set.of(), null, Ticker.SYSTEM.nanos() - FRESH_NANOS);
+  private volatile @Nullable String contact;
+  private volatile Known known;
 
   /**
+   * Knows nothing yet.
+   *
    * @param links ask a replica of the group
    * @param nodes all that may have one
+   * @param contact stands in for the leader until it is doubted; may be null
    */
   LeaderCache(
       BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
       Supplier<Set<String>> nodes,
+      @Nullable String contact,
       Scheduler scheduler) {
     this.links = links;
     this.nodes = nodes;
+    this.contact = contact;
     this.scheduler = scheduler;
+    this.known =
+        new Known(new TreeMap<>(), Set.of(), null, scheduler.ticker().nanos() - 2 * FRESH_NANOS);
   }
 
-  /** The leader, if it is known. */
+  /** The contact or the leader, if one is known. */
   Optional<String> leader() {
-    return Optional.ofNullable(now().leader());
+    String first = contact;
+    return Optional.ofNullable(first == null ? fresh().leader() : first);
   }
 
-  /** Those who vote; empty as long as the leader has not told them. */
+  boolean isContact(String member) {
+    return member.equals(contact);
+  }
+
+  /** The voters; empty as long as the leader has not told them. */
   Set<String> voters() {
-    return now().voters();
+    return fresh().voters();
   }
 
-  private Known now() {
-    Known now = known;
-    if (scheduler.ticker().nanos() - now.at() > FRESH_NANOS) {
-      look();
+  /** The address of each member, by name; asks nobody. */
+  Map<String, String> addresses() {
+    return known.members();
+  }
+
+  /** Has the nodes asked again, unless that was done a moment ago. */
+  void refresh() {
+    if (scheduler.ticker().nanos() - known.at() > FRESH_NANOS) {
+      poll();
     }
-    return now;
+  }
+
+  private Known fresh() {
+    refresh();
+    return known;
   }
 
   /**
    * The leader if it is known, else one member after the other; empty if none is known.
    *
-   * @param besides those who were asked already
+   * @param besides those that were asked already
    */
   Optional<String> member(Set<String> besides) {
     Optional<String> leader = leader().filter(name -> !besides.contains(name));
+    if (leader.isPresent()) {
+      return leader;
+    }
     List<String> members =
-        known.members().stream().filter(name -> !besides.contains(name)).toList();
-    return leader.isPresent() || members.isEmpty()
-        ? leader
+        known.members().keySet().stream().filter(name -> !besides.contains(name)).toList();
+    return members.isEmpty()
+        ? Optional.empty()
         : Optional.of(members.get(Math.floorMod(next.getAndIncrement(), members.size())));
   }
 
   /** That one has not answered as it should. */
   void doubt(String member) {
-    Known now = known;
-    if (member.equals(now.leader())) {
-      known = new Known(now.members(), now.voters(), null, now.at());
+    synchronized (this) {
+      if (isContact(member)) {
+        contact = null;
+      } else if (member.equals(known.leader())) {
+        known = new Known(known.members(), known.voters(), null, known.at());
+      }
     }
-    look();
+    poll();
   }
 
   /** Asks all nodes; what the leader says of itself counts. */
-  void look() {
-    if (!looking.compareAndSet(false, true)) {
+  void poll() {
+    if (!polling.compareAndSet(false, true)) {
       return;
     }
-    Set<String> asked = nodes.get();
-    AtomicInteger left = new AtomicInteger(asked.size());
-    for (String node : asked) {
-      CompletableFuture<Void> unused =
-          links
-              .apply(node, new PeerRequest.AskMembers())
-              .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-              .handle(
-                  (answer, error) -> {
-                    if (answer instanceof PeerAnswer.Members members) {
-                      learn(node, members);
-                    }
-                    if (left.decrementAndGet() == 0) {
-                      looking.set(false);
-                    }
-                    return null;
-                  });
-    }
-    scheduler.later(TimeUnit.MILLISECONDS.toNanos(2 * ANSWER_MILLIS), () -> looking.set(false));
+    CompletableFuture<?>[] answers =
+        nodes.get().stream()
+            .map(
+                node ->
+                    links
+                        .apply(node, new PeerRequest.AskMembers())
+                        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                        .thenAccept(this::learn))
+            .toArray(CompletableFuture<?>[]::new);
+    CompletableFuture<Void> unused =
+        CompletableFuture.allOf(answers).whenComplete((all, silence) -> polling.set(false));
   }
 
-  private synchronized void learn(String node, PeerAnswer.Members told) {
-    SortedSet<String> members = new TreeSet<>(told.members().keySet());
+  private synchronized void learn(PeerAnswer answer) {
+    if (!(answer instanceof PeerAnswer.Members told)) {
+      return;
+    }
+    SortedMap<String, String> members = new TreeMap<>();
+    told.members().forEach((id, member) -> members.put(id, member.address()));
     boolean leads =
-        Optional.ofNullable(told.members().get(node)).map(GroupMember::leads).orElse(false);
+        Optional.ofNullable(told.members().get(told.self())).map(GroupMember::leads).orElse(false);
     known =
         new Known(
-            List.copyOf(members),
+            members,
             leads ? Set.copyOf(told.addresses().keySet()) : known.voters(),
-            leads ? node : known.leader(),
+            leads ? told.self() : known.leader(),
             scheduler.ticker().nanos());
   }
 }

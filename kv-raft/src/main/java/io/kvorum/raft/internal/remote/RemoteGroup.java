@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
-import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.interpret.FeatureLevel;
@@ -15,55 +16,62 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.blob.BlobSource;
+import io.kvorum.raft.internal.client.BarrierCalls;
+import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupOutcomes;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.LargeReads;
-import io.kvorum.raft.internal.client.NodeKv;
-import io.kvorum.raft.internal.client.StoreLeases;
-import io.kvorum.raft.internal.client.Transactions;
-import io.kvorum.raft.internal.health.TimeObservers;
-import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.client.WriteLimits;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto.Scope;
+import io.kvorum.raft.internal.protocol.NotLeaderHereException;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.ratis.Absence;
 import io.kvorum.raft.internal.ratis.GroupLevel;
 import io.kvorum.raft.internal.ratis.Voters;
 import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.replica.BarrierCalls;
-import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.LeaderRoute;
-import io.kvorum.raft.internal.submit.NotLeaderHereException;
 import io.kvorum.raft.internal.submit.ReserveGate;
 import io.kvorum.raft.internal.submit.Submitter;
-import io.kvorum.raft.internal.tool.Parts;
+import io.kvorum.raft.internal.watch.CommitSource;
+import io.kvorum.raft.internal.watch.WatchedGroups;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Flow;
+import java.util.function.BiConsumer;
 import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/** A group of which this node has no replica. */
-public final class RemoteGroup implements GroupClient, TimestampSource, AutoCloseable {
+/** A group of which this process has no replica. Thread-safe. */
+public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   private static final Duration READ = Duration.ofSeconds(5);
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Duration SESSIONS_END = Duration.ofMillis(500);
+  private static final Backoff BACKOFF = Backoff.ofMillis(20, 200);
 
   private final UUID group;
-  private final Replica first;
+  private final ClientContext context;
   private final Scheduler scheduler;
   private final PeerLinks links;
   private final LeaderCache leaderCache;
@@ -71,43 +79,42 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
   private final Failover members;
   private final RemoteStore store;
   private final Submitter submitter;
+  private final GroupLevel level;
   private final GroupWrites writes;
-  private final NodeKv kv;
+  private final LargeReads large;
+  private final GroupReads reads;
+  private final GroupOutcomes outcomes;
+  private final CommitSource commitsOfStore;
 
   /**
-   * @param settings as a replica of the group would have them
-   * @param first this node's replica of its first group, whose members are the nodes that may have
-   *     one of the other group
-   * @param transactions run the transactions of callers
+   * Connects in the background.
+   *
+   * @param group the id of its Raft group
+   * @param address how messages name it: by that id, or with null as the first group of the nodes
    */
   public RemoteGroup(
-      UUID group,
-      NodeSettings settings,
-      Host host,
-      PeerLinks nodes,
-      Replica first,
-      Transactions transactions) {
+      ClientContext context, UUID group, @Nullable UUID address, WriteLimits limits) {
     this.group = group;
-    this.first = first;
-    this.scheduler = host.scheduler();
-    this.links = nodes.inGroup(group, first.membership()::addresses);
-    this.leaderCache = new LeaderCache(links::ask, () -> others(host.id()), scheduler);
-    this.serving = new Serving(host.id(), host.blobs().activity());
+    this.context = context;
+    this.scheduler = context.scheduler();
+    this.links = context.links().inGroup(address, this::addresses);
+    this.leaderCache = new LeaderCache(links::ask, this::nodes, context.contact(), scheduler);
+    this.serving = new Serving(context.id(), context.blobs().activity());
     this.members = new Failover(leaderCache, links::ask, scheduler, serving);
     this.store = new RemoteStore(members, READ);
     this.submitter =
         new Submitter(
-            new Way(host.id()),
+            new ToLeader(),
             scheduler,
-            new ReserveGate(host.reserve(), keys -> 0),
-            settings.maxRequests(),
-            settings.maxBytes(),
-            settings.maxCommandBytes(),
-            settings.sessionTimeToLive(),
+            new ReserveGate(context.blobs().reserve(), keys -> 0),
+            limits.requests(),
+            limits.bytes(),
+            limits.commandBytes(),
+            limits.sessionTimeToLive(),
             times -> {});
-    GroupLevel level =
+    this.level =
         new GroupLevel(
-            new RemoteLevel(store, host.threads().users()),
+            new RemoteLevel(members),
             Set::of,
             links::ask,
             to -> CompletableFuture.completedFuture(null),
@@ -117,61 +124,53 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
             submitter,
             level,
             () -> Math.max(LogTime.ofMillis(millis()), members.reached()),
-            settings.storeOptions().maxValueBytes(),
-            settings.uploadTimeToLive(),
+            limits.valueBytes(),
+            limits.uploadTimeToLive(),
             serving,
             new BlobReplicator(
-                host.id(),
-                host.blobs(),
+                context.id(),
+                context.blobs(),
                 () -> new Voters(leaderCache.voters(), Set.of()),
                 links::ask,
                 links::unreachable));
-    BlobSource parts = new BlobSource(host.blobs(), false, () -> others(host.id()), links::ask);
-    TimeObservers times = new TimeObservers();
-    this.kv =
-        new NodeKv(
-            new GroupReads(
-                store::until,
-                new LargeReads(store, parts, host.blobs().readers()),
-                this,
-                host.threads(),
-                serving,
-                times),
-            writes,
-            transactions,
-            new GroupOutcomes(store::until, submitter, this, host.threads(), serving),
-            new StoreLeases(
-                host.id(),
-                serving,
-                first.state().observation().lostLeases(),
-                settings.skipped(),
-                writes),
-            first.watches(),
-            host.threads(),
-            times,
-            settings.requestTimeout());
-    leaderCache.look();
+    this.large =
+        new LargeReads(
+            store,
+            new BlobSource(context.blobs(), false, this::nodes, links::ask),
+            context.blobs().readers());
+    this.reads = reads(Scope.GROUP, (options, deadline) -> {});
+    this.outcomes =
+        new GroupOutcomes(store::until, submitter, reads.timestamps(), context.threads(), serving);
+    this.commitsOfStore = CommitSource.of(store);
     boolean unused = level.has(FeatureLevel.NEWEST); // asks, so that the first write knows it
   }
 
-  private Set<String> others(String self) {
-    Set<String> others = new TreeSet<>(first.membership().addresses().keySet());
-    others.remove(self);
-    return others;
+  /* Those that may have a replica. */
+  private Set<String> nodes() {
+    Set<String> nodes = new LinkedHashSet<>(context.nodes().get().keySet());
+    nodes.remove(context.id());
+    return nodes;
+  }
+
+  /* A node knows best where the other nodes are. */
+  private Map<String, String> addresses() {
+    Map<String, String> addresses = new HashMap<>(leaderCache.addresses());
+    addresses.putAll(context.nodes().get());
+    return addresses;
+  }
+
+  /** The address of each member, by name, as far as it is known; has that brought up to date. */
+  public Map<String, String> knownMembers() {
+    leaderCache.refresh();
+    return leaderCache.addresses();
   }
 
   /** The way of writes to the leader. */
-  private final class Way implements LeaderRoute {
-
-    private final String self;
-
-    Way(String self) {
-      this.self = self;
-    }
+  private final class ToLeader implements LeaderRoute {
 
     @Override
     public String self() {
-      return self;
+      return context.id();
     }
 
     @Override
@@ -192,7 +191,20 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
 
     @Override
     public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
-      return links.ask(peer, request);
+      if (!(request instanceof PeerRequest.Submit submit)) {
+        return links.ask(peer, request);
+      }
+      boolean mayForward = leaderCache.isContact(peer);
+      return links
+          .ask(peer, new PeerRequest.Submit(submit.command(), submit.timeoutMillis(), mayForward))
+          .whenComplete(
+              (answer, error) -> {
+                if (error != null
+                    || (answer instanceof PeerAnswer.Refused refused
+                        && Status.isOfReplica(refused.status()))) {
+                  leaderCache.doubt(peer);
+                }
+              });
     }
 
     @Override
@@ -203,61 +215,33 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
 
   // ---- reading -------------------------------------------------------------------------------
 
-  @Override
-  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
-    return ask(null, options, deadline);
+  /**
+   * Reads the group as a part of the sharded store, or asks its nodes for a moment of all shards.
+   *
+   * @param before is told of each read first
+   */
+  public GroupReads reads(Scope scope, BiConsumer<ReadOptions, Deadline> before) {
+    return new RemoteReads(
+        store, large, new RemoteTimestamps(members, scope, before), context, serving);
   }
 
   @Override
-  public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    return ask(KeyRange.only(key), options, deadline);
+  public GroupReads reads() {
+    return reads;
   }
 
   @Override
-  public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return ask(keys, options, deadline);
-  }
-
-  private CompletableFuture<Long> ask(
-      @Nullable KeyRange keys, ReadOptions options, Deadline deadline) {
-    return members
-        .ask(millis -> question(keys, options, millis), deadline)
-        .thenApply(answer -> Failover.read(answer, Parts.Reader::number))
-        .thenApply(members::reached);
-  }
-
-  private static ByteString question(@Nullable KeyRange keys, ReadOptions options, long millis) {
-    Parts.Writer question = Question.FIND.begin().number(millis);
-    if (options instanceof ReadOptions.AtLeast atLeast) {
-      question.kind(2).number(atLeast.commitTs());
-    } else if (options instanceof ReadOptions.At at) {
-      question.kind(3).number(at.timestamp());
-    } else if (options instanceof ReadOptions.Stale stale) {
-      question.kind(4).number(stale.maxAge().toMillis());
-    } else {
-      question.kind(options instanceof ReadOptions.Lease ? 1 : 0).number(0);
-    }
-    return question
-        .flag(keys == null)
-        .bytes(keys == null ? null : keys.start())
-        .bytes(keys == null ? null : keys.end())
-        .message();
-  }
-
-  // ---- access --------------------------------------------------------------------------------
-
-  @Override
-  public long number() {
-    return group.getMostSignificantBits();
+  public TimestampSource timestamps() {
+    return reads.timestamps();
   }
 
   @Override
-  public CheckpointableStore store() {
+  public StoreReader store() {
     return store;
   }
 
   @Override
-  public CheckpointableStore store(Deadline deadline) {
+  public StoreReader store(Deadline deadline) {
     return store.until(deadline);
   }
 
@@ -269,37 +253,77 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
   @Override
   public CompletableFuture<Long> awaitTimestamp(long ts) {
     CompletableFuture<Long> end = new CompletableFuture<>();
-    await(ts, end);
+    await(ts, end, 0);
     return end;
   }
 
-  private void await(long ts, CompletableFuture<Long> end) {
+  /* A long poll. */
+  private void await(long ts, CompletableFuture<Long> end, int retries) {
     if (end.isDone()) {
       return;
     } else if (serving.isClosing()) {
       end.completeExceptionally(serving.refusal());
       return;
     }
-    ByteString question = Question.TIME.begin().number(ts).message();
-    CompletableFuture<Void> unused =
-        members
-            .ask(millis -> question, Deadline.after(READ))
-            .thenApply(answer -> members.reached(Failover.read(answer, Parts.Reader::number)))
-            .handle(
+    ReadProto.Builder read =
+        Protos.applied(ts).setConsistency(ReadProto.Consistency.APPLIED_OR_TIMEOUT);
+    CompletableFuture<Long> unused =
+        CompletableFuture.completedFuture(Deadline.after(READ))
+            .thenCompose(deadline -> members.read(CallProto.Builder::setTime, read, deadline))
+            .thenApply(told -> members.reached(told.result().getTimestamp()))
+            .whenComplete(
                 (last, error) -> {
                   if (last != null && last >= ts) {
                     end.complete(last);
-                  } else {
-                    scheduler.later(PAUSE_NANOS, () -> await(ts, end));
+                  } else if (scheduler.after(
+                          error == null ? 0 : BACKOFF.nanos(retries),
+                          () -> await(ts, end, error == null ? 0 : retries + 1))
+                      == null) {
+                    end.completeExceptionally(serving.refusal());
                   }
-                  return null;
                 });
   }
 
+  /* Members of release 0.2 send no events. */
   @Override
-  public TimestampSource timestamps() {
-    return this;
+  public CommitSource commits() {
+    return (range, afterTs, startTs, reached) ->
+        level.has(Request.HISTORY_LEVEL, Deadline.after(READ))
+            ? new RemoteCommits(members, range, afterTs, startTs)
+            : commitsOfStore.open(range, afterTs, startTs, reached);
   }
+
+  @Override
+  public Flow.Publisher<CommitEvent> watch(
+      KeyRange range, long afterTs, @Nullable Duration progressEvery) {
+    return context.subscriptions().publisher(Alone::new, range, afterTs, progressEvery);
+  }
+
+  /** This group as all that a watch reads. */
+  private final class Alone implements WatchedGroups {
+
+    @Override
+    public List<Share> after(long ts) {
+      return List.of(new Share(commits(), ts));
+    }
+
+    @Override
+    public boolean areComplete() {
+      return true;
+    }
+
+    @Override
+    public long reached() {
+      return lastCommitTs();
+    }
+
+    @Override
+    public CompletableFuture<Long> whenReached(long ts) {
+      return awaitTimestamp(ts);
+    }
+  }
+
+  // ---- writing -------------------------------------------------------------------------------
 
   @Override
   public GroupWrites writes() {
@@ -307,8 +331,8 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
   }
 
   @Override
-  public NodeKv kv() {
-    return kv;
+  public GroupOutcomes outcomes() {
+    return outcomes;
   }
 
   @Override
@@ -321,11 +345,18 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
     return new BarrierCalls(() -> leaderCache.leader().orElse(""), links::ask);
   }
 
+  // ---- the group -----------------------------------------------------------------------------
+
+  @Override
+  public long number() {
+    return group.getMostSignificantBits();
+  }
+
   @Override
   public SortedMap<String, GroupMember> members() {
     return told(new PeerRequest.AskMembers(), Deadline.after(READ))
-            instanceof PeerAnswer.Members members
-        ? members.members()
+            instanceof PeerAnswer.Members told
+        ? told.members()
         : new TreeMap<>();
   }
 
@@ -353,18 +384,38 @@ public final class RemoteGroup implements GroupClient, TimestampSource, AutoClos
   }
 
   @Override
+  public boolean isLocal() {
+    return false;
+  }
+
+  @Override
   public boolean isLedHere() {
     return false;
   }
 
   @Override
-  public long millis() {
-    return first.state().clock().millis();
+  public OptionalLong leaderTimestamp() {
+    return OptionalLong.empty();
   }
 
-  /** Whether any node has told that it has the group. */
-  public boolean isFound() {
-    return leaderCache.member(Set.of()).isPresent();
+  @Override
+  public Serving serving() {
+    return serving;
+  }
+
+  @Override
+  public long millis() {
+    return context.millis().getAsLong();
+  }
+
+  /** Waits until the feature level of the group is known here. */
+  public void awaitLevel(Deadline deadline) {
+    boolean unused = level.has(FeatureLevel.NEWEST, deadline);
+  }
+
+  /** Ends the sessions of its writes, which would otherwise expire. Bounded. */
+  public void endSessions() {
+    submitter.sessions().close(serving::refusal, SESSIONS_END);
   }
 
   /** Ends what is under way. */

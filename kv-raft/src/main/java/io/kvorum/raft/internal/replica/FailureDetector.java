@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.replica;
 
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.Absence;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.LogDigests;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.OptionalLong;
 import java.util.Set;

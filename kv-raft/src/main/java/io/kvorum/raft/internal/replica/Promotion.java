@@ -3,12 +3,12 @@ package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.health.CaughtUp;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.ratis.Newcomer;
 import io.kvorum.raft.internal.ratis.Roster;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;

@@ -3,9 +3,9 @@ package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,14 +32,14 @@ final class Removal {
   }
 
   private final GroupServer server;
-  private final boolean isFirst;
+  private final String wayBack;
   private final BooleanSupplier remembers;
   private final Supplier<Set<String>> others;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
   private final Consumer<Throwable> failed;
 
   /**
-   * @param isFirst whether it is the first group of its node
+   * @param wayBack how a removed replica comes back
    * @param remembers whether this replica was a member: one that joins is unknown at first
    * @param others names of the other members
    * @param peers asks one of them
@@ -47,13 +47,13 @@ final class Removal {
    */
   Removal(
       GroupServer server,
-      boolean isFirst,
+      String wayBack,
       BooleanSupplier remembers,
       Supplier<Set<String>> others,
       BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
       Consumer<Throwable> failed) {
     this.server = server;
-    this.isFirst = isFirst;
+    this.wayBack = wayBack;
     this.remembers = remembers;
     this.others = others;
     this.peers = peers;
@@ -78,7 +78,7 @@ final class Removal {
               .thenAccept(
                   answer -> {
                     if (answer instanceof PeerAnswer.Members told && isLeaderWithoutSelf(told)) {
-                      failed.accept(removed(isFirst));
+                      failed.accept(removed(wayBack));
                     }
                   })
               .exceptionally(e -> null); // it is asked again
@@ -91,12 +91,8 @@ final class Removal {
   }
 
   /** Tells the owner how the replica comes back. */
-  static StoreFailedException removed(boolean isFirst) {
-    return new Removed(
-        isFirst
-            ? "move its data directory away and start it with join(\"host:port\"), the address of a"
-                + " member"
-            : "delete it here with groups().remove(name, true), and call groups().join(name)");
+  static StoreFailedException removed(String wayBack) {
+    return new Removed(wayBack);
   }
 
   /** Whether a replica has failed because it was removed. */

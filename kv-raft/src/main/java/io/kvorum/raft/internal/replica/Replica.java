@@ -14,20 +14,17 @@ import io.kvorum.raft.internal.backup.BackupSource;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.blob.BlobSource;
-import io.kvorum.raft.internal.client.GroupBackend;
 import io.kvorum.raft.internal.client.GroupOutcomes;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.LargeReads;
-import io.kvorum.raft.internal.client.NodeKv;
 import io.kvorum.raft.internal.client.Relocation;
-import io.kvorum.raft.internal.client.StoreLeases;
-import io.kvorum.raft.internal.client.Transactions;
+import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.health.Callbacks;
 import io.kvorum.raft.internal.health.CaughtUp;
 import io.kvorum.raft.internal.health.DiskUse;
 import io.kvorum.raft.internal.health.Health;
-import io.kvorum.raft.internal.health.Observation;
 import io.kvorum.raft.internal.health.Statistics;
 import io.kvorum.raft.internal.maintenance.Maintenance;
 import io.kvorum.raft.internal.member.AddressLookup;
@@ -37,49 +34,66 @@ import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.member.VotingEligibility;
 import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.HostedGroup;
 import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.node.Opened;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.Absence;
 import io.kvorum.raft.internal.ratis.GroupLevel;
 import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.ratis.LogClosing;
 import io.kvorum.raft.internal.read.ForkCheck;
 import io.kvorum.raft.internal.read.ReadIndexes;
 import io.kvorum.raft.internal.read.ReadTimestamps;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
-import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.service.Dispatcher;
+import io.kvorum.raft.internal.service.OperatorCalls;
+import io.kvorum.raft.internal.service.ReadCalls;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.submit.ReserveGate;
 import io.kvorum.raft.internal.submit.Submitter;
-import io.kvorum.raft.internal.tool.RemoteCalls;
 import io.kvorum.raft.internal.txn.StoreId;
+import io.kvorum.raft.internal.watch.CommitSource;
 import io.kvorum.raft.internal.watch.Watches;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.store.MemoryBudget;
 import io.kvorum.store.rocks.StoreFiles;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One replica of one group, with everything that works on its state. */
+/**
+ * One replica of one group, with everything that works on its state. Every group of a node opens
+ * and closes here; see {@link io.kvorum.raft.internal.node.GroupProfile} for what sets them apart.
+ */
 public final class Replica {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
   private static final Duration HAND_OVER = Duration.ofSeconds(1);
   private static final Duration LEVEL_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration SESSIONS_PATIENCE = Duration.ofMillis(300);
+
+  private static final long SERVER_SECONDS = 60;
+  private static final long SUBSCRIBER_SECONDS = 10;
 
   private final ReplicaState state;
   private final GroupServer server;
@@ -95,16 +109,24 @@ public final class Replica {
   private final GroupBlobs parts;
   private final LargeReads largeReads;
   private final GroupWrites writes;
-  private final NodeKv kv;
+  private final GroupReads groupReads;
+  private final GroupOutcomes outcomes;
+  private final CommitSource commits;
+  private final SingleGroup router;
+  private final KvClient kv;
+  private final Dispatcher dispatcher;
+  private final ReadCalls readCalls;
+  private final OperatorCalls operatorCalls;
+  private final GroupSeat seat;
+  private final ServerStop stop;
+  private final Opened opened;
   private final WriteBarrier pauses;
   private final Maintenance maintenance;
   private final VotingEligibility eligibility;
   private final EligibilityCheck eligibilityCheck;
   private final Removal removal;
   private final AddressLookup lookup;
-  private final PeerService service;
   private final Backups backups;
-  private final RemoteCalls remoteCalls;
   private final PeerLinks links;
   private final Scheduler scheduler;
   private final Host host;
@@ -113,12 +135,36 @@ public final class Replica {
   private final Statistics statistics;
   private final @Nullable Callbacks callbacks;
 
+  /** Gives a group its place at the port of the node. */
+  public interface Seating {
+    GroupSeat take(Host host, HostedGroup group, Opened opened) throws IOException;
+  }
+
   /**
-   * Connects a replica's state to its group.
+   * Opens the store and the log of a group. The replica answers nobody before {@link #start}.
    *
-   * @param seat where the group's Raft server runs already
+   * @param shards finds the timestamps of clients that read the group as a part of the sharded
+   *     store
+   * @param opened gets what is opened; {@link #close} closes all of it, also what was there before
    */
-  public Replica(Host host, ReplicaState state, GroupSeat seat) {
+  public static Replica open(
+      Host host, Seating seating, Function<ReadProto.Scope, TimestampSource> shards, Opened opened)
+      throws IOException {
+    ReplicaState state = ReplicaState.open(host, opened);
+    Replica replica = new Replica(host, state, seating.take(host, state, opened), shards, opened);
+    Scheduler unused = opened.add(host.scheduler()); // so that no task begins on a closed store
+    return replica;
+  }
+
+  private Replica(
+      Host host,
+      ReplicaState state,
+      GroupSeat seat,
+      Function<ReadProto.Scope, TimestampSource> shards,
+      Opened opened) {
+    this.seat = seat;
+    this.opened = opened;
+    this.stop = new ServerStop(seat, state.machine());
     NodeSettings settings = host.settings();
     Serving serving = state.serving();
     this.state = state;
@@ -174,7 +220,23 @@ public final class Replica {
     this.parts = new GroupBlobs(host, state, readTimestamps, partSource, membership::others);
     this.largeReads = new LargeReads(state.store(), partSource, host.blobs().readers());
     this.writes = writes(host);
-    this.kv = kv(host);
+    this.groupReads =
+        new GroupReads(
+            call -> state.store(), largeReads, readTimestamps, host.threads().readers(), serving);
+    this.outcomes =
+        new GroupOutcomes(
+            call -> state.store(), submitter, readTimestamps, host.threads(), serving);
+    this.commits = CommitSource.of(state.store());
+    this.router =
+        new SingleGroup(
+            host.id(),
+            new LocalGroup(this),
+            new StoreId(server.group(), host.directory().identity()::history),
+            scheduler,
+            host.threads(),
+            state.observation(),
+            settings.skipped());
+    this.kv = router.client(router, settings.requestTimeout());
     this.pauses =
         new WriteBarrier(server, links, submitter, state.store(), state.applied(), scheduler);
     this.maintenance =
@@ -187,10 +249,6 @@ public final class Replica {
             state.events()::broken);
     Identities identities = seat.identities();
     seat.port().connect(server.group(), handshake, identities);
-    if (settings.isFirst()) {
-      new SplitBrain(server, state, host.directory().identity(), settings.bootstrap())
-          .watch(seat.port().calls());
-    }
     this.eligibility = seat.eligibility();
     this.eligibilityCheck =
         new EligibilityCheck(
@@ -213,7 +271,7 @@ public final class Replica {
     this.removal =
         new Removal(
             server,
-            settings.isFirst(),
+            settings.profile().wayBack(),
             host.directory().identity()::remembers,
             membership::others,
             links::ask,
@@ -240,30 +298,25 @@ public final class Replica {
             partSource,
             host.blobs().readers());
     this.backups = new Backups(host.id(), backupSource);
-    this.remoteCalls =
-        new RemoteCalls(
-            kv,
+    this.dispatcher = new Dispatcher(identities, seat.port().first().identities());
+    this.readCalls =
+        new ReadCalls(
             state.store(),
+            state.applied(),
+            scope -> timestamps(scope, shards),
+            host.answerers(),
+            scheduler);
+    this.operatorCalls =
+        new OperatorCalls(
+            kv,
             backupSource,
             new Relocation(largeReads, writes, host.threads().users()),
             new ReplicaReport(host, state, server, membership, health)::lines,
-            host.threads().users(),
             scheduler);
-    this.service =
-        new PeerService(
-            server,
-            submitter,
-            reads,
-            leadership,
-            membership,
-            handshake,
-            identities,
-            state.machine().digests(),
-            remoteCalls,
-            pauses,
-            host.blobs(),
-            parts,
-            health);
+    readCalls.register(dispatcher);
+    operatorCalls.register(dispatcher, readCalls, host.threads().users());
+    new PeerHandlers(this, submitter, reads, handshake, identities, host.blobs(), parts)
+        .register(dispatcher);
     this.statistics = statistics(host);
     NodeListener listener = settings.listener();
     this.callbacks =
@@ -308,44 +361,18 @@ public final class Replica {
         new BlobReplicator(host.id(), host.blobs(), server::voters, this::ask, links::unreachable));
   }
 
-  private NodeKv kv(Host host) {
-    Serving serving = state.serving();
-    CallThreads threads = host.threads();
-    Observation observation = state.observation();
-    GroupBackend backend =
-        new GroupBackend(
-            state.store(),
-            writes,
-            server,
-            state.applied(),
-            readTimestamps,
-            serving,
-            new StoreId(server.group(), host.directory().identity()::history));
-    return new NodeKv(
-        new GroupReads(
-            call -> state.store(),
-            largeReads,
-            readTimestamps,
-            threads,
-            serving,
-            observation.times()),
-        writes,
-        new Transactions(backend, threads, observation.counts()),
-        new GroupOutcomes(call -> state.store(), submitter, readTimestamps, threads, serving),
-        new StoreLeases(
-            host.id(), serving, observation.lostLeases(), host.settings().skipped(), writes),
-        watches,
-        threads,
-        observation.times(),
-        host.settings().requestTimeout());
+  private TimestampSource timestamps(
+      ReadProto.Scope scope, Function<ReadProto.Scope, TimestampSource> shards) {
+    state.serving().check();
+    if (getsData()) { // if it asked others, nodes could ask each other in a circle
+      throw new UnavailableException(
+          "replica " + host.id() + " of " + host.settings().cluster() + " cannot answer yet", null);
+    }
+    return scope == ReadProto.Scope.GROUP ? readTimestamps : shards.apply(scope);
   }
 
-  /**
-   * Begins what the replica does by itself, and answers others; once.
-   *
-   * @param whenFailed run once after a failure, from before or later
-   */
-  public void start(Runnable whenFailed) {
+  /** Begins what the replica does by itself, and answers others; once. */
+  public void start() {
     state
         .events()
         .watchLeases(
@@ -357,9 +384,9 @@ public final class Replica {
     state
         .events()
         .connect(
-            service,
+            dispatcher,
             () -> {
-              whenFailed.run();
+              Threads.start("kvorum-" + host.id() + "-failed", this::stopAfterFailure);
               wakeListener();
             },
             this::wakeListener);
@@ -420,8 +447,34 @@ public final class Replica {
   // ---- its parts -----------------------------------------------------------------------------
 
   /** The replicated store. */
-  public NodeKv kv() {
+  public KvClient kv() {
     return kv;
+  }
+
+  /** The group alone, for a client. */
+  public SingleGroup router() {
+    return router;
+  }
+
+  /** Takes the handlers of further calls, before {@link #start}. */
+  public Dispatcher dispatcher() {
+    return dispatcher;
+  }
+
+  public GroupSeat seat() {
+    return seat;
+  }
+
+  GroupReads reads() {
+    return groupReads;
+  }
+
+  GroupOutcomes outcomes() {
+    return outcomes;
+  }
+
+  CommitSource commits() {
+    return commits;
   }
 
   /** The way of its writes into the log. */
@@ -530,14 +583,64 @@ public final class Replica {
     return watches.isOwn() || (callbacks != null && callbacks.isOwn());
   }
 
-  // ---- its end, in this order ----------------------------------------------------------------
+  // ---- its end -------------------------------------------------------------------------------
+
+  /* A failure is told by a thread of the replica, which cannot stop it. The files stay open. */
+  private void stopAfterFailure() {
+    settle();
+    var unused = stop.begin();
+  }
+
+  /**
+   * Ends the sessions of its writes, hands leadership over, settles the waiting calls, stops the
+   * Raft server, and only then closes what was opened. To be called once, after {@link
+   * Serving#close}, in a thread that nobody interrupts.
+   */
+  public void close() {
+    backups.close(); // while there is a log to read
+    leave();
+    scheduler.beginStop();
+    settle();
+    links.close(); // first: a thread may wait for an answer
+    endThreads();
+    LogClosing.hasten(server, scheduler);
+    CompletableFuture<?> end = stop.begin();
+    boolean hasEnded = Waiting.untilDone(end, SERVER_SECONDS);
+    awaitSubscribers();
+    if (!hasEnded || end.isCompletedExceptionally()) {
+      scheduler.close();
+      // A store closed under a running apply thread would take the process down.
+      throw new KvException(
+          "replica "
+              + host.id()
+              + (hasEnded
+                  ? " could not be stopped"
+                  : " did not stop within " + SERVER_SECONDS + " s")
+              + "; its stores stay open and its directory locked until the process ends",
+          hasEnded ? end.<@Nullable Throwable>handle((nothing, error) -> error).join() : null);
+    }
+    opened.close();
+  }
+
+  private void awaitSubscribers() {
+    try {
+      if (!watches.awaitEnd(TimeUnit.SECONDS.toMillis(SUBSCRIBER_SECONDS))) {
+        LOG.warn(
+            "{}: a subscriber still held its watch {} s after closing",
+            host.id(),
+            SUBSCRIBER_SECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
 
   /**
    * Ends the sessions of its writes, and then hands leadership over. Both are bounded, and left out
    * when they are of no use. Here the entry that ends the sessions is the nearest; without a leader
    * they just expire.
    */
-  public void leave() {
+  private void leave() {
     Serving serving = state.serving();
     if (callbacks != null) {
       callbacks.close(); // its owner knows what happens now
@@ -563,7 +666,7 @@ public final class Replica {
   }
 
   /** Refuses new calls, and settles those under way. */
-  public void settle() {
+  private void settle() {
     Supplier<KvException> reason = state.serving()::refusal;
     submitter.stop(reason);
     reads.stop(reason);
@@ -572,12 +675,13 @@ public final class Replica {
   }
 
   /** Ends the threads that write by themselves. */
-  public void endThreads() {
+  private void endThreads() {
     host.keeper().remove(host.settings().cluster());
     lookup.close();
     eligibilityCheck.close();
     maintenance.close();
     disk.files().close();
-    remoteCalls.close();
+    readCalls.close();
+    operatorCalls.close();
   }
 }

@@ -11,13 +11,13 @@ import io.kvorum.raft.internal.disk.StoreRepair;
 import io.kvorum.raft.internal.member.VotingEligibility;
 import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.ratis.Voters;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.Submitter;
-import io.kvorum.raft.internal.tool.RemoteReplica;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.StoreFiles;
 import java.time.Duration;
@@ -43,7 +43,7 @@ record ReplicaDisk(Fitness fitness, FileUpkeep files) {
             server,
             host.reserve(),
             host.directory().log(host.settings()).resolveSibling("repair"),
-            other -> RemoteReplica.checkpointOf(other, seat.links()),
+            other -> new RemoteReplica(other, seat.links()).checkpoint(),
             directory -> RocksMvccStore.open(directory, options, host.cache()));
     FileUpkeep files = new FileUpkeep(repair, host.scrubber(), () -> advance(state, submitter));
     return new ReplicaDisk(

@@ -8,15 +8,15 @@ import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.health.Observation;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.read.AppliedWaiters;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerGrammar;
-import io.kvorum.raft.internal.rpc.Refusal;
 import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.service.Dispatcher;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +31,8 @@ final class ReplicaEvents implements ReplicaListener {
   private final Runnable discardLog;
   private final Runnable noteHistory;
   private final Observation observation;
-  private final boolean isFirst;
-  private volatile @Nullable PeerService service;
+  private final String wayBack;
+  private volatile @Nullable Dispatcher service;
   private volatile @Nullable Runnable onFailure;
   private volatile @Nullable Runnable onLeader;
   private volatile Runnable onRoutes = () -> {};
@@ -41,7 +41,7 @@ final class ReplicaEvents implements ReplicaListener {
   /**
    * @param discardLog removes the entries of the Raft log, which is not open
    * @param noteHistory run after entries were applied, before a read can see them
-   * @param isFirst whether it is the first group of its node
+   * @param wayBack how a removed replica comes back
    */
   ReplicaEvents(
       MvccStore store,
@@ -50,14 +50,14 @@ final class ReplicaEvents implements ReplicaListener {
       Runnable discardLog,
       Runnable noteHistory,
       Observation observation,
-      boolean isFirst) {
+      String wayBack) {
     this.store = store;
     this.waiters = waiters;
     this.serving = serving;
     this.discardLog = discardLog;
     this.noteHistory = noteHistory;
     this.observation = observation;
-    this.isFirst = isFirst;
+    this.wayBack = wayBack;
   }
 
   /**
@@ -66,9 +66,9 @@ final class ReplicaEvents implements ReplicaListener {
    * @param whenFailed run once after a failure, from before or later
    * @param whenLeaderChanged run whenever this replica has found a leader; must not block
    */
-  void connect(PeerService peerService, Runnable whenFailed, Runnable whenLeaderChanged) {
+  void connect(Dispatcher dispatcher, Runnable whenFailed, Runnable whenLeaderChanged) {
     onLeader = whenLeaderChanged;
-    service = peerService;
+    service = dispatcher;
     onFailure = whenFailed;
     if (serving.failure().isPresent()) {
       whenFailed.run();
@@ -153,17 +153,16 @@ final class ReplicaEvents implements ReplicaListener {
   @Override
   public void closed() {
     if (service != null && !serving.isClosing() && serving.failure().isEmpty()) {
-      failed(Removal.removed(isFirst));
+      failed(Removal.removed(wayBack));
     }
   }
 
-  /** Answers another replica; see {@link PeerService#answer}. */
-  CompletableFuture<ByteString> answer(ByteString request, PeerIdentity sender) {
-    PeerService connected = service;
+  /** Answers another replica; see {@link Dispatcher#answer}. */
+  CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender) {
+    Dispatcher connected = service;
     if (connected == null) {
       return CompletableFuture.completedFuture(
-          PeerGrammar.encode(
-              new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting")));
+          new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting"));
     }
     return connected.answer(request, sender);
   }

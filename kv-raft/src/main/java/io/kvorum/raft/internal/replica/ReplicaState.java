@@ -11,6 +11,8 @@ import io.kvorum.raft.internal.node.HostedGroup;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.tls.PeerIdentity;
@@ -19,7 +21,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.statemachine.StateMachine;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * What a replica has applied, and what hears of it. It is there before the Raft server is, which
@@ -70,7 +71,7 @@ public record ReplicaState(
               }
             },
             observation,
-            settings.isFirst());
+            settings.profile().wayBack());
     KvStateMachine machine =
         opened.add(
             new KvStateMachine(
@@ -95,7 +96,7 @@ public record ReplicaState(
   }
 
   @Override
-  public CompletableFuture<ByteString> answer(ByteString request, PeerIdentity sender) {
+  public CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender) {
     return events.answer(request, sender);
   }
 

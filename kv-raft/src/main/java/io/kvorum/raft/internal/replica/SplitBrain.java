@@ -13,11 +13,11 @@ import java.util.Set;
  * Stops a lone founder that a group calls only after its start, for example when a partition ends.
  * Both have served under one name, so an operator must decide what becomes of the founder's writes.
  */
-record SplitBrain(
+public record SplitBrain(
     GroupServer server, ReplicaState state, ReplicaIdentity identity, Bootstrap bootstrap) {
 
   /** Begins; once. */
-  void watch(GroupCalls calls) {
+  public void watch(GroupCalls calls) {
     calls.listen(
         () ->
             server.isElected()

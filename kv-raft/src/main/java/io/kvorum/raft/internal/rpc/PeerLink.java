@@ -2,6 +2,11 @@
 package io.kvorum.raft.internal.rpc;
 
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.raft.internal.legacy.LegacyClient;
+import io.kvorum.raft.internal.protocol.Addressed;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Wire;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -46,6 +51,10 @@ final class PeerLink {
 
   /* Nobody may have asked since, and the peer may be back. */
   private static final long OLD_NEWS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final String OTHER_HISTORY =
+      "it has another history, because it was founded or restored apart; stop the side that is not"
+          + " wanted, move its data directories away, and let it join";
 
   private final String peer;
   private final String address;
@@ -98,6 +107,7 @@ final class PeerLink {
     private @Nullable PeerStream leases; // guarded by this
     final AtomicInteger owed = new AtomicInteger();
     final AtomicBoolean probed = new AtomicBoolean();
+    volatile boolean isLegacy; // the peer has answered in version 1
     volatile long heardNanos; // of an answer, or when the first one became due
 
     Connection() {
@@ -178,16 +188,31 @@ final class PeerLink {
     } catch (NeverSentException e) {
       return CompletableFuture.failedFuture(e);
     }
-    ByteString encoded =
-        group == null ? PeerGrammar.encode(request) : PeerGrammar.encode(group, request);
     // A copy: a caller that gives up completes it, and the answer is still to be counted.
-    return ask(connection, request, HistoryPrefix.add(history, encoded), timeoutMillis).copy();
+    return ask(connection, new Addressed(history, group, request), timeoutMillis).copy();
   }
 
   private CompletableFuture<PeerAnswer> ask(
-      Connection connection, PeerRequest request, ByteString encoded, long millis) {
+      Connection connection, Addressed addressed, long millis) {
+    PeerRequest request = addressed.request();
+    if (connection.isLegacy) {
+      return LegacyClient.ask(addressed, message -> exchange(connection, request, message, millis));
+    }
+    return exchange(connection, request, Wire.encode(addressed), millis)
+        .thenCompose(
+            answer -> {
+              if (Wire.isCurrent(answer)) {
+                return CompletableFuture.completedFuture(decode(answer));
+              }
+              connection.isLegacy = true; // it could not read the request, and has done nothing
+              return ask(connection, addressed, millis);
+            });
+  }
+
+  private CompletableFuture<ByteString> exchange(
+      Connection connection, PeerRequest request, ByteString message, long millis) {
     return connection
-        .ask(request, encoded)
+        .ask(request, message)
         .orTimeout(millis, TimeUnit.MILLISECONDS)
         .handle((answer, error) -> answer(connection, answer, error));
   }
@@ -203,7 +228,7 @@ final class PeerLink {
     }
     if (connection != null && connection.isSilent() && !connection.probed.getAndSet(true)) {
       CompletableFuture<PeerAnswer> unused =
-          ask(connection, probe, PeerGrammar.encode(probe), silenceMillis)
+          ask(connection, new Addressed(null, null, probe), silenceMillis)
               .whenComplete((answer, error) -> connection.probed.set(false));
     }
   }
@@ -243,7 +268,7 @@ final class PeerLink {
     }
   }
 
-  private PeerAnswer answer(
+  private ByteString answer(
       Connection connection, @Nullable ByteString answer, @Nullable Throwable error) {
     connection.answered();
     if (error != null || answer == null) {
@@ -254,19 +279,34 @@ final class PeerLink {
               ? new NeverSentException(peer + " could not be reached: " + reason(cause), cause)
               : cause); // a NeverSentException too, of a stream that had ended
     }
-    synchronized (lock) {
-      if (answer.equals(HistoryPrefix.OTHER_HISTORY)) {
-        trouble = HistoryPrefix.TROUBLE;
-        retryAtNanos = Ticker.SYSTEM.nanos();
-        throw new CompletionException(
-            new NeverSentException(peer + " could not be reached: " + trouble, null));
-      }
-      trouble = null;
+    if (!Wire.isCurrent(answer)) {
+      noteTrouble(null);
     }
+    return answer;
+  }
+
+  private PeerAnswer decode(ByteString message) {
+    PeerAnswer answer;
     try {
-      return PeerGrammar.decodeAnswer(answer);
+      answer = Wire.decodeAnswer(message);
     } catch (IOException e) {
       throw new CompletionException(e);
+    }
+    if (answer instanceof PeerAnswer.OtherHistory) {
+      noteTrouble(OTHER_HISTORY);
+      throw new CompletionException(
+          new NeverSentException(peer + " could not be reached: " + OTHER_HISTORY, null));
+    }
+    noteTrouble(null);
+    return answer;
+  }
+
+  private void noteTrouble(@Nullable String why) {
+    synchronized (lock) {
+      trouble = why;
+      if (why != null) {
+        retryAtNanos = Ticker.SYSTEM.nanos();
+      }
     }
   }
 

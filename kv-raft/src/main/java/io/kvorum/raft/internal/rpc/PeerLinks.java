@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.rpc;
 
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.time.Duration;
 import java.util.Map;
@@ -141,8 +143,31 @@ public final class PeerLinks implements AutoCloseable {
         SILENCE_MILLIS);
   }
 
+  /**
+   * The connections of a client, to the first group of the nodes.
+   *
+   * @param nodes tells the address of each one that is known, by name
+   */
+  public static PeerLinks ofClient(
+      Supplier<? extends Map<String, String>> nodes,
+      Dialling dialling,
+      int longestMessage,
+      Duration timeout) {
+    return new PeerLinks(
+        "",
+        null,
+        false,
+        new ConcurrentHashMap<>(),
+        nodes,
+        dialling,
+        longestMessage,
+        timeout,
+        SILENCE_MILLIS);
+  }
+
   /** The same connections for another group of this node. Closing the result leaves them open. */
-  public PeerLinks inGroup(UUID other, Supplier<? extends Map<String, String>> itsMembers) {
+  public PeerLinks inGroup(
+      @Nullable UUID other, Supplier<? extends Map<String, String>> itsMembers) {
     PeerLinks ofGroup =
         new PeerLinks(
             self,

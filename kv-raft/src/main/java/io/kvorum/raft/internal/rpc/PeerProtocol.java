@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.rpc;
 
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.rpc;
 
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.legacy.LegacyServer;
+import io.kvorum.raft.internal.protocol.Addressed;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Status;
+import io.kvorum.raft.internal.protocol.Wire;
 import io.kvorum.raft.internal.tls.PeerIdentity;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
@@ -27,12 +36,46 @@ public final class RpcServer {
 
   private final BiFunction<ByteString, PeerIdentity, CompletableFuture<ByteString>> answers;
 
-  /**
-   * @param answers answers a request of somebody; any thread, several at once; it must not block,
-   *     nor may its futures fail
-   */
-  public RpcServer(BiFunction<ByteString, PeerIdentity, CompletableFuture<ByteString>> answers) {
+  /** Answers messages as they are, with futures that never fail. */
+  RpcServer(BiFunction<ByteString, PeerIdentity, CompletableFuture<ByteString>> answers) {
     this.answers = answers;
+  }
+
+  /** Answers requests. Any thread, several at once; it must not block. */
+  public interface Handler {
+
+    /** What this throws, or its future fails with, goes to the sender as a {@link Status}. */
+    CompletableFuture<PeerAnswer> answer(Addressed request, PeerIdentity sender);
+  }
+
+  /** Decodes each request once, and answers in its version of the protocol. */
+  public static RpcServer of(Handler handler) {
+    return new RpcServer((message, sender) -> answer(message, sender, handler));
+  }
+
+  private static CompletableFuture<ByteString> answer(
+      ByteString message, PeerIdentity sender, Handler handler) {
+    boolean isCurrent = Wire.isCurrent(message);
+    try {
+      return isCurrent
+          ? handle(Wire.decodeRequest(message), sender, handler).thenApply(Wire::encode)
+          : LegacyServer.answer(message, request -> handle(request, sender, handler));
+    } catch (IOException | InvalidArgumentException e) {
+      String why = DiskError.reason(e);
+      return CompletableFuture.completedFuture(
+          isCurrent
+              ? Wire.encode(new PeerAnswer.Refused(Refusal.INVALID, why))
+              : LegacyServer.refuse(why));
+    }
+  }
+
+  private static CompletableFuture<PeerAnswer> handle(
+      Addressed request, PeerIdentity sender, Handler handler) {
+    try {
+      return handler.answer(request, sender).exceptionally(PeerAnswer.Refused::of);
+    } catch (RuntimeException e) {
+      return CompletableFuture.completedFuture(PeerAnswer.Refused.of(e));
+    }
   }
 
   /** Adds the service to a server; returns the builder. */

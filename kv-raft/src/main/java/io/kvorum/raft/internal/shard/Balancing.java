@@ -6,7 +6,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.remote.GroupClient;
+import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.ArrayList;

@@ -10,8 +10,8 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.WriteResults;
-import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.Optional;
@@ -22,20 +22,21 @@ import org.jspecify.annotations.Nullable;
 /** The catalog of routes, which the first group of the nodes replicates. Thread-safe. */
 final class Catalog {
 
-  private final Replica first;
-  private final RouteCopy copy;
+  private final GroupClient first;
+  private final @Nullable RouteCopy copy;
   private final Executor threads;
   private volatile @Nullable RouteTable known;
 
   /**
-   * @param first this node's replica of its first group
+   * @param first the group that holds it
+   * @param copy null for a client, which keeps none
    * @param threads write the copy
    */
-  Catalog(Replica first, RouteCopy copy, Executor threads) {
+  Catalog(GroupClient first, @Nullable RouteCopy copy, Executor threads) {
     this.first = first;
     this.copy = copy;
     this.threads = threads;
-    this.known = copy.load().orElse(null);
+    this.known = copy == null ? null : copy.load().orElse(null);
   }
 
   /** The newest version that this node knows; empty while there is none. */
@@ -44,15 +45,17 @@ final class Catalog {
     return table == null ? load() : Optional.of(table);
   }
 
-  /** Takes over what this node's replica of the first group holds. */
+  /**
+   * Takes over what the first group holds, as far as it can be read here; a client waits for that.
+   */
   Optional<RouteTable> load() {
-    Optional<StateReads.Routes> stored = StateReads.routes(first.state().store());
+    Optional<StateReads.Routes> stored = StateReads.routes(first.store());
     synchronized (this) {
       RouteTable before = known;
       if (stored.isPresent() && (before == null || stored.get().version() > before.version())) {
         RouteTable newer = RouteFormat.decode(stored.get().version(), stored.get().content());
         known = newer;
-        threads.execute(() -> copy.save(newer));
+        Optional.ofNullable(copy).ifPresent(kept -> threads.execute(() -> kept.save(newer)));
       }
       return Optional.ofNullable(known);
     }
@@ -61,9 +64,9 @@ final class Catalog {
   /** The newest version there is. */
   CompletableFuture<Optional<RouteTable>> newest(Deadline deadline) {
     return first
-        .readTimestamps()
+        .timestamps()
         .find(ReadOptions.linearizable(), deadline)
-        .thenApply(applied -> load());
+        .thenApplyAsync(applied -> load(), first.isLocal() ? Runnable::run : threads);
   }
 
   /** The same, waited for. */
@@ -95,6 +98,6 @@ final class Catalog {
 
   /** Whether this node leads the group that holds the catalog. */
   boolean isLedHere() {
-    return first.server().isReadyLeader();
+    return first.isLedHere();
   }
 }

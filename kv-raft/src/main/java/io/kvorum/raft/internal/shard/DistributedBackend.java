@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.TransactionBackend;
 import io.kvorum.raft.internal.client.WriteResults;
-import io.kvorum.raft.internal.client.WrongShardException;
+import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.txn.DistributedTransaction;
@@ -81,7 +81,7 @@ final class DistributedBackend
     }
 
     @Override
-    public CheckpointableStore store(String group) {
+    public StoreReader store(String group) {
       return shards.get(group).store();
     }
 

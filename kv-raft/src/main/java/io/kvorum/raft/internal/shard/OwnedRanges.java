@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.interpret.StateReads;
 import java.util.List;
@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** What a group holds, as far as this node's replica has applied its log. Thread-safe. */
 final class OwnedRanges {
 
-  private final CheckpointableStore store;
+  private final StoreReader store;
   private volatile StateReads.@Nullable Held known;
 
-  OwnedRanges(CheckpointableStore store) {
+  OwnedRanges(StoreReader store) {
     this.store = store;
   }
 
@@ -24,7 +24,7 @@ final class OwnedRanges {
     return stamp(store);
   }
 
-  private static long stamp(CheckpointableStore store) {
+  private static long stamp(StoreReader store) {
     return StateReads.twoPhases(store).holdingsTs();
   }
 
@@ -33,7 +33,7 @@ final class OwnedRanges {
     return now(store);
   }
 
-  private Optional<Holdings> now(CheckpointableStore seen) {
+  private Optional<Holdings> now(StoreReader seen) {
     StateReads.Held last = known;
     if (last == null || last.stamp() != stamp(seen)) {
       last = StateReads.held(seen);
@@ -52,7 +52,7 @@ final class OwnedRanges {
    *
    * @param ofCall the store of the group, as the call sees it that wants to know
    */
-  boolean areReadable(List<KeyRange> keys, long ts, CheckpointableStore ofCall) {
+  boolean areReadable(List<KeyRange> keys, long ts, StoreReader ofCall) {
     return now(ofCall)
         .map(held -> keys.stream().allMatch(range -> held.isReadable(range, ts)))
         .orElse(true);

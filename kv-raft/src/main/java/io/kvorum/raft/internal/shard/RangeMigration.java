@@ -19,11 +19,12 @@ import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
+import io.kvorum.raft.internal.client.Batch;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.raft.internal.watch.EventReader;
+import io.kvorum.raft.internal.watch.CommitReader;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -91,7 +92,7 @@ final class RangeMigration {
     clear(to, range, number, this::deadline);
     long copied = settle(from);
     copy(copied);
-    EventReader changes = new EventReader(from.store(), () -> from.lastCommitTs(), range, copied);
+    CommitReader changes = from.access().commits().open(range, copied, 0, from::lastCommitTs);
     catchUp(changes);
     settle(to); // else the range would be closed for nothing
     open = Deadline.after(MOST_CLOSED);
@@ -249,7 +250,7 @@ final class RangeMigration {
   }
 
   /* Until so little is missing that the range need not be closed for long. */
-  private void catchUp(EventReader changes) {
+  private void catchUp(CommitReader changes) {
     for (int i = 0; i < MOST_ROUNDS; i++) {
       long began = Ticker.SYSTEM.nanos();
       follow(changes);
@@ -260,7 +261,7 @@ final class RangeMigration {
   }
 
   /* In the order of the commits, so each entry waits for the one before. */
-  private void follow(EventReader changes) {
+  private void follow(CommitReader changes) {
     long until = settle(from);
     while (changes.position() < until) {
       CommitEvent event = changes.next(EVENTS);
@@ -303,7 +304,7 @@ final class RangeMigration {
   }
 
   private void copyLarge(byte[] key, long expireAt, long ts) {
-    try (LargeValue value = from.past().openStream(key, ReadOptions.at(ts))) {
+    try (LargeValue value = from.past().openStream(key, ReadOptions.at(ts), deadline())) {
       if (value != null) { // it has not expired
         Commit unused =
             to.writes()

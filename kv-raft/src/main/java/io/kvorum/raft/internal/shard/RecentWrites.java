@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import java.util.ArrayDeque;
@@ -31,7 +31,7 @@ final class RecentWrites {
 
   /** Adds what a group remembers. */
   void add(Shard shard) {
-    CheckpointableStore store = shard.store();
+    StoreReader store = shard.store();
     long now = LogTime.ofMillis(shard.access().millis());
     add(ts -> RecordedCommit.above(store, ts, RECORDS), store.minRetainedTs(), now);
   }

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.shard;
 
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.client.WrongShardException;
+import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;

@@ -1,45 +1,94 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.Commit;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KvException;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
-import io.kvorum.raft.internal.client.NodeKv;
+import io.kvorum.raft.internal.client.LockRetries;
+import io.kvorum.raft.internal.client.Router;
+import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.remote.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.io.InputStream;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * One of the groups that hold the keys together.
  *
  * @param ordinal its place among the groups of the catalog, from 0
  * @param held which keys it holds
- * @param timestamps finds the timestamps of its reads, and refuses those of other keys
- * @param kv reads and writes it alone
- * @param past reads keys that it held formerly
+ * @param reads refuses reads of keys that it does not own
+ * @param past reads keys that it owned formerly
  */
 record Shard(
     String name,
     int ordinal,
     GroupClient access,
     OwnedRanges held,
-    TimestampSource timestamps,
-    NodeKv kv,
-    NodeKv past) {
+    GroupReads reads,
+    GroupReads past,
+    Scheduler scheduler)
+    implements Router.Target {
+
+  /** Finds the timestamps of its reads. */
+  TimestampSource timestamps() {
+    return reads.timestamps();
+  }
+
+  /* Over several groups a locked key is normal, for as long as a commit takes. */
+  @Override
+  public GroupWrites.Submitted submit(
+      Function<Deadline, GroupWrites.Submitted> way, boolean waitsForLocks, Deadline deadline) {
+    return GroupIds.ofAll(new LockRetries(way, deadline, scheduler).submit(), this);
+  }
+
+  @Override
+  public void checkOwns(byte[] key, Deadline deadline) {
+    long unused =
+        Waiting.until(
+            deadline,
+            timestamps().find(key, ReadOptions.linearizable(), deadline),
+            UnavailableException::new);
+  }
+
+  @Override
+  public Commit stream(Mutation.Put put, InputStream value, Duration timeout) {
+    try {
+      return writes().stream(put, value, timeout);
+    } catch (OutcomeUnknownException e) {
+      throw GroupIds.ofAll(e, this);
+    } catch (UnavailableException e) {
+      throw WrongShardException.isReasonOf(e)
+          ? new UnavailableException(
+              "the key has moved to another group while the value was sent; send it again", e)
+          : e;
+    }
+  }
 
   /** Names the group in a transaction's id. */
   long number() {
     return access.number();
   }
 
-  CheckpointableStore store() {
+  StoreReader store() {
     return access.store();
   }
 
-  GroupWrites writes() {
+  @Override
+  public GroupWrites writes() {
     return access.writes();
   }
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
-import io.kvorum.raft.internal.client.WrongShardException;
+import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.remote.GroupClient;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.Set;
@@ -151,7 +151,7 @@ final class ShardTimestamps implements TimestampSource {
     }
 
     private CompletableFuture<Long> settled(long ts) {
-      CheckpointableStore store = group.store();
+      StoreReader store = group.store();
       StateReads.TwoPhases now = StateReads.twoPhases(store);
       if (now.lastCommitTs() > ts) {
         return after(now.lastCommitTs());

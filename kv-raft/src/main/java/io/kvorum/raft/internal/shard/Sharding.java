@@ -11,10 +11,9 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.internal.backup.Moment;
-import io.kvorum.raft.internal.client.StoreLeases;
-import io.kvorum.raft.internal.client.Transactions;
+import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.remote.LocalGroup;
 import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.CallThreads;
@@ -30,7 +29,6 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
@@ -43,9 +41,9 @@ public final class Sharding {
   private final Replica first;
   private final RouteCopy copy;
   private final Catalog catalog;
-  private final Function<String, Optional<Replica>> replicas;
+  private final Function<String, Optional<GroupClient>> replicas;
   private final Shards shards;
-  private final StoreLeases leases;
+  private final ShardRouter router;
   private final MigrationScheduler migrations;
   private final AtomicBoolean looking = new AtomicBoolean();
   private final Scheduler scheduler;
@@ -66,34 +64,18 @@ public final class Sharding {
       Replica first,
       Path directory,
       Function<Path, MvccStore> opener,
-      Function<String, Optional<Replica>> replicas,
-      BiFunction<String, Transactions, RemoteGroup> elsewhere,
+      Function<String, Optional<GroupClient>> replicas,
+      Function<String, RemoteGroup> elsewhere,
       ToLongFunction<String> numbers,
       Scheduler scheduler,
       CallThreads threads,
       Duration timeout) {
     this.first = first;
     this.copy = new RouteCopy(directory.resolve("routes"), opener);
-    this.catalog = new Catalog(first, copy, threads.users());
+    this.catalog = new Catalog(first.router().group(), copy, threads.users());
     this.replicas = replicas;
-    this.shards =
-        new Shards(
-            first.kv().storeId().sharded(),
-            catalog,
-            replicas,
-            elsewhere,
-            numbers,
-            scheduler,
-            threads);
-    this.leases =
-        first
-            .kv()
-            .leaseLog()
-            .over(
-                shards,
-                keys ->
-                    shards.table().routes().parts(keys).stream().map(Routes.Part::group).toList(),
-                group -> shards.get(group).writes());
+    this.shards = new Shards(first.router(), catalog, replicas, elsewhere, numbers);
+    this.router = new ShardRouter(first.router(), shards, first.watches());
     this.migrations = new MigrationScheduler(first.server().self(), shards);
     this.scheduler = scheduler;
     this.threads = threads;
@@ -136,17 +118,23 @@ public final class Sharding {
   }
 
   /**
-   * Finds the timestamps of reads of one group, for nodes that have no replica of it.
+   * Finds the timestamps of reads of one group, for nodes and clients that have no replica of it.
    *
    * @throws UnavailableException if this node has none that can answer: if it asked others for
    *     them, nodes could ask each other in a circle
    */
-  public TimestampSource timestampsOf(String group) {
+  public TimestampSource timestampsOf(String group, ReadProto.Scope scope) {
     if (replicas.apply(group).isEmpty()) {
       throw new UnavailableException(
           "replica " + first.server().self() + " of group " + group + " cannot answer yet", null);
     }
-    return shards.get(group).timestamps();
+    Shard shard = shards.get(group);
+    return (scope == ReadProto.Scope.SHARD ? shard.reads() : shard.past()).timestamps();
+  }
+
+  /** Finds moments of all groups, for clients. */
+  public TimestampSource timestampsOfAll() {
+    return shards.globalTimestamps();
   }
 
   /** Whether a majority of a group's replicas answers, wherever they are. */
@@ -211,14 +199,14 @@ public final class Sharding {
       Object unused = catalog.awaitNewest(Deadline.after(timeout));
     }
     Object unused = shards.table();
-    return new ShardedKv(shards, leases, first.watches(), timeout);
+    return first.router().client(router, timeout);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#balance}. */
   public void balance(Duration patience) {
     Deadline deadline = Deadline.after(patience);
     Object unused = catalog.awaitNewest(deadline);
-    new Balancing(new LocalGroup(first), shards, migrations, deadline).run();
+    new Balancing(first.router().group(), shards, migrations, deadline).run();
   }
 
   /** See {@link io.kvorum.raft.KvGroups#ranges}. */

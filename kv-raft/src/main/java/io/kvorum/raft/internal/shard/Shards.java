@@ -3,18 +3,17 @@ package io.kvorum.raft.internal.shard;
 
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.client.MapPrefixes;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.GroupReads;
+import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.client.Transactions;
-import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.remote.GroupClient;
-import io.kvorum.raft.internal.remote.LocalGroup;
 import io.kvorum.raft.internal.remote.RemoteGroup;
-import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.txn.StoreId;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,17 +21,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The groups that hold the keys together, as this node reaches them. Thread-safe. */
 final class Shards implements AutoCloseable {
 
-  private final MapPrefixes prefixes = new MapPrefixes();
   private final Catalog catalog;
-  private final Function<String, Optional<Replica>> replicas;
-  private final BiFunction<String, Transactions, RemoteGroup> elsewhere;
+  private final Function<String, Optional<GroupClient>> replicas;
+  private final Function<String, RemoteGroup> elsewhere;
   private final ToLongFunction<String> numbers;
   private final LockResolver lockResolver;
   private final TransactionRecovery recovery;
@@ -41,39 +39,44 @@ final class Shards implements AutoCloseable {
   private final Transactions transactions;
   private final Map<String, Shard> known = new ConcurrentHashMap<>();
   private final Map<String, RemoteGroup> far = new ConcurrentHashMap<>();
-  private final GlobalTimestamps globalTimestamps;
+  private final TimestampSource globalTimestamps;
 
   /**
+   * @param first the group that holds the catalog
    * @param replicas this node's replica of a group; empty if it has none that works
    * @param elsewhere the way to a group of other nodes
    * @param numbers the number by which the id of a transaction names a group
    */
   Shards(
-      StoreId storeId,
+      SingleGroup first,
       Catalog catalog,
-      Function<String, Optional<Replica>> replicas,
-      BiFunction<String, Transactions, RemoteGroup> elsewhere,
-      ToLongFunction<String> numbers,
-      Scheduler scheduler,
-      CallThreads threads) {
+      Function<String, Optional<GroupClient>> replicas,
+      Function<String, RemoteGroup> elsewhere,
+      ToLongFunction<String> numbers) {
     this.catalog = catalog;
     this.replicas = replicas;
     this.elsewhere = elsewhere;
     this.numbers = numbers;
-    this.scheduler = scheduler;
-    this.threads = threads;
+    this.scheduler = first.scheduler();
+    this.threads = first.threads();
     this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.users());
     this.recovery = new TransactionRecovery(this::byNumber, lockResolver);
     this.transactions =
-        new Transactions(new DistributedBackend(this, storeId), threads, new Counts());
-    this.globalTimestamps = new GlobalTimestamps(this::all, this::count, lockResolver, scheduler);
+        new Transactions(
+            new DistributedBackend(this, first.transactions().storeId().sharded()),
+            threads,
+            first.observation().counts());
+    this.globalTimestamps =
+        first.group() instanceof RemoteGroup nodes // a client may not hold up writes itself
+            ? nodes.reads(ReadProto.Scope.ALL_SHARDS, (options, deadline) -> {}).timestamps()
+            : new GlobalTimestamps(this::all, this::count, lockResolver, scheduler);
   }
 
   /** Finishes what nodes have left behind that are gone. */
   void sweep() {
     Set<Long> silent = new HashSet<>();
     for (String group : table().groups()) {
-      replicas.apply(group).map(LocalGroup::new).ifPresent(own -> sweep(group, own, silent));
+      replicas.apply(group).ifPresent(own -> sweep(group, own, silent));
     }
   }
 
@@ -123,36 +126,40 @@ final class Shards implements AutoCloseable {
   }
 
   private GroupClient access(String name) {
-    Optional<Replica> own = replicas.apply(name);
-    return own.isPresent()
-        ? new LocalGroup(own.get())
-        : far.computeIfAbsent(name, group -> elsewhere.apply(group, transactions));
+    Optional<GroupClient> own = replicas.apply(name);
+    return own.isPresent() ? own.get() : far.computeIfAbsent(name, group -> elsewhere.apply(group));
   }
 
   private Shard shard(String name, GroupClient access) {
     int ordinal = catalog.known().map(table -> table.groups().indexOf(name)).orElse(-1);
     OwnedRanges held = new OwnedRanges(access.store());
-    TimestampSource timestamps;
-    TimestampSource past;
-    if (access instanceof LocalGroup) {
-      timestamps =
-          new ShardTimestamps(
-              access, held, lockResolver, globalTimestamps, this::whenAnyHas, threads.readers());
-      past =
-          new ShardTimestamps(
-              access, null, lockResolver, globalTimestamps, this::whenAnyHas, threads.readers());
-    } else {
-      timestamps = new RemoteTimestamps(access, true, this::highestCommitTs);
-      past = new RemoteTimestamps(access, false, this::highestCommitTs);
-    }
     return new Shard(
-        name,
-        ordinal,
-        access,
-        held,
-        timestamps,
-        access.kv().reading(timestamps),
-        access.kv().reading(past));
+        name, ordinal, access, held, reads(access, held), reads(access, null), scheduler);
+  }
+
+  /* With owned ranges, the reads of other keys are refused. */
+  private GroupReads reads(GroupClient group, @Nullable OwnedRanges owned) {
+    if (group instanceof RemoteGroup remote) {
+      return remote.reads(
+          owned == null ? ReadProto.Scope.FORMER_SHARD : ReadProto.Scope.SHARD,
+          (options, deadline) -> letTimePass(group, options, deadline));
+    }
+    return group
+        .reads()
+        .with(
+            new ShardTimestamps(
+                group, owned, lockResolver, globalTimestamps, this::whenAnyHas, threads.readers()));
+  }
+
+  /* The timestamp of a read may come from another group, while nobody writes to this one. */
+  private void letTimePass(GroupClient group, ReadOptions options, Deadline deadline) {
+    long ts =
+        options instanceof ReadOptions.At at
+            ? at.timestamp()
+            : options instanceof ReadOptions.AtLeast atLeast ? atLeast.commitTs() : 0;
+    if (ts > group.lastCommitTs() && ts <= highestCommitTs()) {
+      Object unused = LockResolver.urgently(group, new Request.Clock(ts), deadline);
+    }
   }
 
   /** By its place among the groups; empty if there is none. */
@@ -209,7 +216,7 @@ final class Shards implements AutoCloseable {
     return transactions;
   }
 
-  GlobalTimestamps globalTimestamps() {
+  TimestampSource globalTimestamps() {
     return globalTimestamps;
   }
 
@@ -224,10 +231,5 @@ final class Shards implements AutoCloseable {
   @Override
   public void close() {
     far.values().forEach(RemoteGroup::close);
-  }
-
-  /** Those of the maps that this node has made of all groups. */
-  MapPrefixes prefixes() {
-    return prefixes;
   }
 }

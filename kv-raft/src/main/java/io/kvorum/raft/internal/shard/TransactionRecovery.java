@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KvException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
-import io.kvorum.raft.internal.remote.GroupClient;
+import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -54,7 +54,7 @@ final class TransactionRecovery {
     if (!group.isLedHere()) {
       return;
     }
-    CheckpointableStore store = group.store();
+    StoreReader store = group.store();
     long now = group.millis(); // the log of an idle group stands still
     for (TransactionId id : StateReads.unsettled(store, AT_ONCE)) {
       StateReads.transaction(store, id)

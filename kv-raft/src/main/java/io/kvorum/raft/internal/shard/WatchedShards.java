@@ -40,7 +40,7 @@ final class WatchedShards implements WatchedGroups {
             (group, afterTs) -> {
               Shard shard = shards.get(group);
               writers.add(shard);
-              shares.add(new Share(shard.store(), afterTs));
+              shares.add(new Share(shard.access().commits(), afterTs));
             });
     stamps = stampsOf(writers); // before the look at what they hold
     boolean isKnown = table.parts(range).stream().allMatch(part -> isHeld(table, part));

@@ -2,11 +2,11 @@
 package io.kvorum.raft.internal.submit;
 
 import io.kvorum.fsm.ProposalGate;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.Absence;
 import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.submit;
 
 import io.kvorum.api.Mutation;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
 import java.util.Comparator;

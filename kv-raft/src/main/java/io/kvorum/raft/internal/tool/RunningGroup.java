@@ -3,13 +3,16 @@ package io.kvorum.raft.internal.tool;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.ratis.Conditions;
 import io.kvorum.raft.internal.ratis.MembersChange;
+import io.kvorum.raft.internal.remote.RemoteReplica;
+import io.kvorum.raft.internal.remote.TlsHint;
 import io.kvorum.raft.internal.rpc.HostNames;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.rpc.PeerRequest;
-import io.kvorum.raft.internal.rpc.Refusal;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -19,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -198,13 +202,23 @@ public final class RunningGroup implements AutoCloseable {
         .join();
   }
 
+  /* It follows from the name of the cluster. */
+  private UUID groupId(String group, String address) {
+    try (PeerLinks first = PeerLinks.to(address, dialling, LONGEST_ANSWER_BYTES)) {
+      return NodeSettings.groupId(
+          new RemoteReplica(address, first).status().getOrDefault("cluster", ""), group);
+    } catch (UnavailableException e) {
+      throw new UnavailableException(e.getMessage() + TlsHint.of(dialling, e), e.getCause());
+    }
+  }
+
   private PeerLinks link(String address) {
     return links.computeIfAbsent(
         address,
         to ->
             PeerLinks.to(
                 to,
-                name == null ? null : RemoteReplica.groupId(name, to, dialling),
+                name == null ? null : groupId(name, to),
                 dialling,
                 LONGEST_ANSWER_BYTES,
                 timeout.plus(GRACE)));

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.txn;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Routes;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.store.ArgumentChecks;
@@ -29,7 +29,7 @@ public final class DistributedTransaction implements Transaction, TransactionVie
   public interface Snapshots {
 
     /** The store of a group. */
-    CheckpointableStore store(String group);
+    StoreReader store(String group);
 
     /** What may be written there. */
     ArgumentChecks checks(String group);

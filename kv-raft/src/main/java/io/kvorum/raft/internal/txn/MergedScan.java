@@ -5,7 +5,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
-import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreReader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /** Walks a snapshot and a transaction's own writes side by side; an own write wins. */
 final class MergedScan {
 
-  private final MvccStore store;
+  private final StoreReader store;
   private final long readTs;
 
-  MergedScan(MvccStore store, long readTs) {
+  MergedScan(StoreReader store, long readTs) {
     this.store = store;
     this.readTs = readTs;
   }

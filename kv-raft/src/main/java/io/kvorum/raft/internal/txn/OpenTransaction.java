@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.txn;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -10,6 +9,7 @@ import io.kvorum.api.LargeReference;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.interpret.InterpreterLimits;
@@ -43,7 +43,7 @@ public final class OpenTransaction implements Transaction {
 
   private static final byte[] NOTHING = {};
 
-  private final CheckpointableStore store;
+  private final StoreReader store;
   private final ArgumentChecks checks;
   private final long readTs;
   private final long begun = Ticker.SYSTEM.nanos();
@@ -73,13 +73,12 @@ public final class OpenTransaction implements Transaction {
   /**
    * @param readTs a timestamp at or below which nothing commits any more
    */
-  public OpenTransaction(CheckpointableStore store, ArgumentChecks checks, long readTs) {
+  public OpenTransaction(StoreReader store, ArgumentChecks checks, long readTs) {
     this(store, checks, readTs, new BodyThread());
   }
 
   /** A part of one over several groups, whose body runs in the given thread. */
-  OpenTransaction(
-      CheckpointableStore store, ArgumentChecks checks, long readTs, BodyThread thread) {
+  OpenTransaction(StoreReader store, ArgumentChecks checks, long readTs, BodyThread thread) {
     this.store = store;
     this.checks = checks;
     this.readTs = readTs;

@@ -2,12 +2,11 @@
 package io.kvorum.raft.internal.watch;
 
 import io.kvorum.api.Change;
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.CommitEvent;
-import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.raft.internal.read.ForkCheck;
 import java.nio.ByteBuffer;
@@ -24,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  * Walks over the commits of this replica's store and finds those that change something in a range.
  * One thread at a time.
  */
-public final class EventReader implements CommitReader {
+final class EventReader implements CommitReader {
 
   /** About how much is read at once, if records are no longer than the last ones. */
   static final long PAGE_BYTES = 256 * 1024;
 
   static final int MOST_RECORDS = 256;
 
-  private final CheckpointableStore store;
+  private final StoreReader store;
   private final LongSupplier lastApplied;
   private final WatchedRange range;
   private final Runnable checkStart;
@@ -50,8 +49,7 @@ public final class EventReader implements CommitReader {
   /**
    * @param lastApplied the highest commit timestamp that is certain to be visible in the store
    */
-  EventReader(
-      CheckpointableStore store, LongSupplier lastApplied, WatchedRange range, long afterTs) {
+  EventReader(StoreReader store, LongSupplier lastApplied, WatchedRange range, long afterTs) {
     this(store, lastApplied, range, afterTs, new ForkCheck(store), afterTs);
   }
 
@@ -61,7 +59,7 @@ public final class EventReader implements CommitReader {
    * @param startTs where the subscriber has begun
    */
   EventReader(
-      CheckpointableStore store,
+      StoreReader store,
       LongSupplier lastApplied,
       WatchedRange range,
       long afterTs,
@@ -72,12 +70,6 @@ public final class EventReader implements CommitReader {
     this.lastApplied = lastApplied;
     this.range = range;
     this.position = afterTs;
-  }
-
-  /** One for whoever copies a range while it changes. */
-  public EventReader(
-      CheckpointableStore store, LongSupplier lastApplied, KeyRange range, long afterTs) {
-    this(store, lastApplied, new WatchedRange(range), afterTs);
   }
 
   @Override

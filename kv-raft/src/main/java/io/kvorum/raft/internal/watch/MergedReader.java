@@ -2,11 +2,9 @@
 package io.kvorum.raft.internal.watch;
 
 import io.kvorum.api.Change;
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.CommitEvent;
-import io.kvorum.raft.internal.read.ForkCheck;
+import io.kvorum.api.KeyRange;
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -32,13 +30,12 @@ final class MergedReader implements CommitReader {
   }
 
   private final WatchedGroups groups;
-  private final WatchedRange range;
+  private final KeyRange range;
   private final long startTs;
-  private final IdentityHashMap<CheckpointableStore, ForkCheck> forks = new IdentityHashMap<>();
   private List<Source> sources = List.of();
   private long position;
 
-  MergedReader(WatchedGroups groups, WatchedRange range, long afterTs) {
+  MergedReader(WatchedGroups groups, KeyRange range, long afterTs) {
     this.groups = groups;
     this.range = range;
     this.startTs = afterTs;
@@ -79,10 +76,8 @@ final class MergedReader implements CommitReader {
 
   /* A group that took its keys after the start has no say on the start. */
   private Source open(WatchedGroups.Share share) {
-    ForkCheck check = forks.computeIfAbsent(share.store(), ForkCheck::new);
     long checked = share.afterTs() == startTs ? startTs : 0;
-    return new Source(
-        new EventReader(share.store(), groups::reached, range, share.afterTs(), check, checked));
+    return new Source(share.commits().open(range, share.afterTs(), checked, groups::reached));
   }
 
   /** Whether a group must come further before anything can be handed out. */

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.watch;
 
-import io.kvorum.api.CheckpointableStore;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The groups in which a range is watched. They may change while it is. For one watch. */
 public interface WatchedGroups {
 
-  /** The store of a group, and the timestamp after which it may have commits for the watch. */
-  record Share(CheckpointableStore store, long afterTs) {}
+  /** The commits of a group, and the timestamp after which it may have commits for the watch. */
+  record Share(CommitSource commits, long afterTs) {}
 
   /**
    * The shares of all groups that may have commits of the range above a timestamp; empty if that
@@ -17,7 +16,7 @@ public interface WatchedGroups {
    */
   List<Share> after(long ts);
 
-  /** Whether the stores that were named last have had all commits of the range until now. */
+  /** Whether the groups that were named last have had all commits of the range until now. */
   boolean areComplete();
 
   /** The highest timestamp that all of them have come to. */

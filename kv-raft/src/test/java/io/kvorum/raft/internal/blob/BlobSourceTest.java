@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.io.IOException;
 import java.nio.ByteBuffer;

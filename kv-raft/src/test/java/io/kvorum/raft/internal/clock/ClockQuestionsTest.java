@@ -4,8 +4,8 @@ package io.kvorum.raft.internal.clock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.internal.SkippedTime;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.Refusal;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Refusal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

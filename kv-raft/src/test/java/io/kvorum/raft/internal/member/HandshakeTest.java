@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.clock.GroupClock;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.GroupMember;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

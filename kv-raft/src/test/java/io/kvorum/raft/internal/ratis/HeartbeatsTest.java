@@ -3,9 +3,8 @@ package io.kvorum.raft.internal.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerGrammar;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
 import java.util.List;
@@ -178,16 +177,11 @@ class HeartbeatsTest {
             .build()
             .toByteString();
     ByteString none = ByteString.copyFromUtf8("x");
-    ByteString message =
-        PeerGrammar.encode(new PeerRequest.Heartbeats(List.of(unknown, entries, none)));
+    PeerRequest.Heartbeats message = new PeerRequest.Heartbeats(List.of(unknown, entries, none));
 
-    ByteString answered = heartbeats.answer(message, PeerIdentity.TRUSTED).join();
+    PeerAnswer answered = heartbeats.answer(message, PeerIdentity.TRUSTED).join();
 
     ByteString no = ByteString.EMPTY;
-    assertThat(PeerGrammar.decodeAnswer(answered))
-        .isEqualTo(new PeerAnswer.Heartbeats(List.of(no, no, no)));
-    ByteString cut = message.substring(0, message.size() - 1);
-    assertThat(PeerGrammar.decodeAnswer(heartbeats.answer(cut, PeerIdentity.TRUSTED).join()))
-        .isInstanceOf(PeerAnswer.Refused.class);
+    assertThat(answered).isEqualTo(new PeerAnswer.Heartbeats(List.of(no, no, no)));
   }
 }

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.ratis.Voters;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.time.Duration;

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -8,17 +8,19 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tool.Parts;
-import io.kvorum.rules.ShortTimeout;
+import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,25 +30,26 @@ final class FailoverTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-  private static final ByteString NUMBER = Problem.none().number(7).message();
+  private static final PeerAnswer NUMBER =
+      new PeerAnswer.Result(ResultProto.newBuilder().setTimestamp(7).build());
 
-  private final Scheduler scheduler = new Scheduler("n4");
-  private final Map<String, ByteString> says = new ConcurrentHashMap<>(); // nothing: no answer
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = clock.scheduler();
+  private final Map<String, PeerAnswer> says = new ConcurrentHashMap<>(); // nothing: no answer
   private final Failover members = ThreeMembers.that(this::answer, scheduler);
 
-  @AfterEach
-  void close() {
-    scheduler.close();
-  }
-
-  private CompletableFuture<ByteString> answer(String member, ByteString question) {
-    ByteString answer = says.get(member);
+  private CompletableFuture<PeerAnswer> answer(String member, CallProto call) {
+    PeerAnswer answer = says.get(member);
     return answer == null ? new CompletableFuture<>() : CompletableFuture.completedFuture(answer);
   }
 
+  /* The call must have ended when its timeout has passed. */
   private long ask(Duration timeout) {
-    return members.ask(
-        Question.TIME.begin().number(0), Deadline.after(timeout), Parts.Reader::number);
+    CompletableFuture<Failover.Answered> asked =
+        members.read(CallProto.Builder::setTime, Protos.applied(0), scheduler.deadline(timeout));
+    clock.advance(timeout);
+    assertThat(asked).isDone();
+    return Waiting.until(Deadline.passed(), asked, KvException::new).result().getTimestamp();
   }
 
   @Test
@@ -56,8 +59,8 @@ final class FailoverTest {
             new UnavailableException("behind", null),
             new StoreCorruptException("a damaged block", null),
             new KvException("nobody expected this"))) {
-      says.put("n1", Problem.answer(trouble, 0));
-      says.put("n2", Problem.answer(trouble, 0));
+      says.put("n1", PeerAnswer.Refused.of(trouble));
+      says.put("n2", PeerAnswer.Refused.of(trouble));
       says.put("n3", NUMBER);
       assertThat(ask(PATIENCE)).as(trouble.toString()).isEqualTo(7);
     }
@@ -71,7 +74,7 @@ final class FailoverTest {
 
   @Test
   void whatIsSaidOfTheQuestionIsTheLastWord() {
-    says.put("n1", Problem.answer(new ReadTimestampCompactedException(1, 2), 1));
+    says.put("n1", PeerAnswer.Refused.of(new ReadTimestampCompactedException(1, 2)));
     says.put("n2", NUMBER);
     says.put("n3", NUMBER);
     assertThatThrownBy(() -> ask(PATIENCE))
@@ -82,9 +85,9 @@ final class FailoverTest {
   @Test
   void theDeadlineNamesTheLastTrouble() {
     for (String member : List.of("n1", "n2", "n3")) {
-      says.put(member, Problem.answer(new StoreCorruptException("a damaged block", null), 0));
+      says.put(member, PeerAnswer.Refused.of(new StoreCorruptException("a damaged block", null)));
     }
-    assertThat(ShortTimeout.failure(this::ask, "a damaged block"))
+    assertThatThrownBy(() -> ask(PATIENCE))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("a damaged block")
         .hasCauseInstanceOf(StoreCorruptException.class);
@@ -92,7 +95,7 @@ final class FailoverTest {
 
   @Test
   void aGroupThatIsSilentEndsTheQuestionAtItsDeadline() {
-    assertThat(ShortTimeout.failure(this::ask, "no answer"))
+    assertThatThrownBy(() -> ask(PATIENCE))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("no answer");
   }

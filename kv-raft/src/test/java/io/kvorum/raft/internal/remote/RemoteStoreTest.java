@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.RecordCursor;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.EntryProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tool.Parts;
 import io.kvorum.rules.ShortTimeout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -40,14 +44,17 @@ final class RemoteStoreTest {
     scheduler.close();
   }
 
-  private CompletableFuture<ByteString> answer(String member, ByteString question) {
-    byte[] key = ByteBuffer.allocate(4).putInt(asked.incrementAndGet()).array();
-    Parts.Writer answer = Problem.none().bytes(key).bytes(key);
-    if (question.byteAt(0) == Question.SCAN.begin().message().byteAt(0)) {
-      answer.number(TS).number(0).number(-1).number(0);
-    }
+  private CompletableFuture<PeerAnswer> answer(String member, CallProto call) {
+    ByteString key = Protos.bytes(ByteBuffer.allocate(4).putInt(asked.incrementAndGet()).array());
+    ResultProto page =
+        ResultProto.newBuilder()
+            .setTimestamp(TS)
+            .setMore(true)
+            .addEntries(EntryProto.newBuilder().setKey(key).setValue(key))
+            .build();
     return CompletableFuture.supplyAsync(
-        answer::message, CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS));
+        () -> new PeerAnswer.Result(page),
+        CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS));
   }
 
   @Test
@@ -55,7 +62,7 @@ final class RemoteStoreTest {
     ShortTimeout.untilEnough(
         timeout -> {
           asked.set(0);
-          CheckpointableStore ofCall = store.until(Deadline.after(timeout));
+          StoreReader ofCall = store.until(Deadline.after(timeout));
           assertThatThrownBy(() -> ofCall.scanAt(KeyRange.all(), Integer.MAX_VALUE, TS))
               .isInstanceOf(UnavailableException.class);
           assertThatThrownBy(() -> ofCall.scanRecords(KeyRange.all(), Integer.MAX_VALUE))
@@ -72,7 +79,7 @@ final class RemoteStoreTest {
   private boolean opensAndReadsLater(Duration timeout) {
     Deadline deadline = Deadline.after(timeout);
     boolean isOpen = false;
-    CheckpointableStore ofCall = store.until(deadline);
+    StoreReader ofCall = store.until(deadline);
     try (MvccCursor cursor = ofCall.openCursor(KeyRange.all(), TS, false);
         RecordCursor records = ofCall.openRecords(KeyRange.all())) {
       isOpen = true;

@@ -2,8 +2,9 @@
 package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.GroupMember;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
@@ -15,7 +16,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** The members n1, n2 and n3 of a group, of which n1 leads, as n4 sees them. */
 final class ThreeMembers {
@@ -28,14 +28,14 @@ final class ThreeMembers {
    * @param answers what a member answers to a question
    */
   static Failover that(
-      BiFunction<String, ByteString, CompletableFuture<ByteString>> answers, Scheduler scheduler) {
+      BiFunction<String, CallProto, CompletableFuture<PeerAnswer>> answers, Scheduler scheduler) {
     BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links =
         (member, request) ->
             request instanceof PeerRequest.Call call
-                ? answers.apply(member, call.content()).thenApply(PeerAnswer.Result::new)
+                ? answers.apply(member, call.call())
                 : CompletableFuture.completedFuture(asSeenBy(member));
     return new Failover(
-        new LeaderCache(links, () -> Set.copyOf(NAMES), scheduler),
+        new LeaderCache(links, () -> Set.copyOf(NAMES), null, scheduler),
         links,
         scheduler,
         new Serving("n4", new Activity()));

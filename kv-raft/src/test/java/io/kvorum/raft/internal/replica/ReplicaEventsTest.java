@@ -28,7 +28,7 @@ class ReplicaEventsTest {
           () -> {},
           () -> {},
           new Observation(),
-          true);
+          "join");
 
   @Test
   void aNodeIsBusyWithTheWritesOfUsersAndNotWithLargeValues() {

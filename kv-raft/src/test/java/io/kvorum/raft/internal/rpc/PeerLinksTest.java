@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.ReservedPort;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -49,8 +51,8 @@ class PeerLinksTest {
   private static final int LONGEST_MESSAGE = 64 << 20;
   private static final long SILENCE_MILLIS = 400;
   private static final PeerRequest.TermProbe PROBE = new PeerRequest.TermProbe("a");
-  private static final ByteString TERM = PeerGrammar.encode(new PeerAnswer.Term(7, 8));
-  private static final ByteString DONE = PeerGrammar.encode(new PeerAnswer.Done());
+  private static final PeerAnswer TERM = new PeerAnswer.Term(7, 8);
+  private static final PeerAnswer DONE = new PeerAnswer.Done();
 
   private String host = "127.0.0.1";
   private long silenceMillis = SILENCE_MILLIS;
@@ -59,7 +61,7 @@ class PeerLinksTest {
   private @Nullable PeerLinks links;
 
   /* What the peer was asked and has not answered, in the order of arrival. */
-  private record Asked(PeerRequest request, CompletableFuture<ByteString> answer) {}
+  private record Asked(PeerRequest request, CompletableFuture<PeerAnswer> answer) {}
 
   private final Queue<Asked> asked = new ConcurrentLinkedQueue<>();
 
@@ -344,16 +346,15 @@ class PeerLinksTest {
         .hasMessageContaining("a is no other replica of this group");
   }
 
-  private static CompletableFuture<ByteString> atOnce(PeerRequest request) {
+  private static CompletableFuture<PeerAnswer> atOnce(PeerRequest request) {
     if (request instanceof PeerRequest.Submit submit) {
-      return CompletableFuture.completedFuture(
-          PeerGrammar.encode(new PeerAnswer.Applied(submit.command())));
+      return CompletableFuture.completedFuture(new PeerAnswer.Applied(submit.command()));
     }
     return CompletableFuture.completedFuture(
         request instanceof PeerRequest.TermProbe ? TERM : DONE);
   }
 
-  private CompletableFuture<ByteString> later(PeerRequest request) {
+  private CompletableFuture<PeerAnswer> later(PeerRequest request) {
     Asked one = new Asked(request, new CompletableFuture<>());
     asked.add(one);
     return one.answer();
@@ -384,23 +385,11 @@ class PeerLinksTest {
   }
 
   private interface Answering {
-    CompletableFuture<ByteString> answer(PeerRequest request) throws IOException;
+    CompletableFuture<PeerAnswer> answer(PeerRequest request);
   }
 
   private void serve(Answering answering) throws IOException {
-    RpcServer endpoint =
-        new RpcServer(
-            (bytes, sender) -> {
-              try {
-                return answering.answer(
-                    PeerGrammar.decodeRequest(
-                        PeerGrammar.groupOf(bytes).isPresent()
-                            ? PeerGrammar.withoutGroup(bytes)
-                            : bytes));
-              } catch (IOException e) {
-                throw new AssertionError(e);
-              }
-            });
+    RpcServer endpoint = RpcServer.of((addressed, sender) -> answering.answer(addressed.request()));
     server =
         endpoint
             .addTo(

@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.ProposalGate;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.ratis.Absence;
-import io.kvorum.raft.internal.rpc.PeerAnswer;
-import io.kvorum.raft.internal.rpc.PeerRequest;
-import io.kvorum.raft.internal.rpc.Refusal;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
 import java.util.Map;

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import io.kvorum.api.RoutedRange;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
+import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.service.Dispatcher;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+
+/** Answers the calls of {@code kv groups}, which look at the routes or change them. */
+final class RouteCalls {
+
+  private RouteCalls() {}
+
+  /** Adds the handlers to the dispatcher of the first group; they run on threads that may wait. */
+  static void register(Dispatcher dispatcher, KvGroups groups, Executor threads) {
+    dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
+    dispatcher.onCall(
+        KindCase.MOVE,
+        threads,
+        call -> {
+          MoveProto move = call.getMove();
+          groups.move(
+              Protos.range(move.getKeys()),
+              move.getGroup(),
+              Duration.ofMillis(move.getTimeoutMillis()));
+          return ResultProto.newBuilder();
+        });
+    dispatcher.onCall(
+        KindCase.SPLIT,
+        threads,
+        call -> {
+          groups.split(call.getSplit().toByteArray());
+          return ResultProto.newBuilder();
+        });
+    dispatcher.onCall(
+        KindCase.BALANCE,
+        threads,
+        call -> {
+          groups.balance(Duration.ofMillis(call.getBalance()));
+          return ResultProto.newBuilder();
+        });
+  }
+
+  private static ResultProto.Builder ranges(KvGroups groups) {
+    ResultProto.Builder result = ResultProto.newBuilder().setText(groups.underWay());
+    for (RoutedRange range : groups.ranges()) {
+      MoveProto.Builder shown =
+          MoveProto.newBuilder().setKeys(Protos.range(range.keys())).setGroup(range.group());
+      range.leader().ifPresent(shown::setLeader);
+      result.addRanges(shown);
+    }
+    return result;
+  }
+}

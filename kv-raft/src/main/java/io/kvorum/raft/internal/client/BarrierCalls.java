@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.replica.WriteBarrier;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * Asks the leader of a group to hold up its writes for a moment, see {@link WriteBarrier}.
+ * Thread-safe; never blocks.
+ */
+public final class BarrierCalls {
+
+  /** Longer than the leader may take to answer. */
+  private static final long ANSWER_MILLIS = 3_000;
+
+  private final Supplier<String> leaders;
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+
+  /**
+   * @param leaders tells who leads
+   * @param peers asks a replica
+   */
+  public BarrierCalls(
+      Supplier<String> leaders,
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers) {
+    this.leaders = leaders;
+    this.peers = peers;
+  }
+
+  /**
+   * A pause of the group.
+   *
+   * @param leader the replica that holds up the writes
+   */
+  public record Pause(String leader, PeerAnswer.Paused answer) {}
+
+  /** Has the leader hold up the writes of the group. */
+  public CompletableFuture<Pause> pause() {
+    String leader = leaders.get();
+    return ask(leader, new PeerRequest.Pause())
+        .thenApply(
+            answer -> {
+              if (answer instanceof PeerAnswer.Paused paused) {
+                return new Pause(leader, paused);
+              }
+              throw refused(leader, answer);
+            });
+  }
+
+  /**
+   * Has all later commits get higher timestamps than this one. The writes are held up further.
+   * Fails unless they were until now.
+   */
+  public CompletableFuture<Void> bring(Pause pause, long to) {
+    return tell(pause, to);
+  }
+
+  /** Lets the writes go on. Fails unless they were held up until now. */
+  public CompletableFuture<Void> resume(Pause pause) {
+    return tell(pause, 0);
+  }
+
+  private CompletableFuture<Void> tell(Pause pause, long after) {
+    return ask(pause.leader(), new PeerRequest.Resume(pause.answer().number(), after))
+        .thenAccept(
+            answer -> {
+              if (!(answer instanceof PeerAnswer.Done)) {
+                throw refused(pause.leader(), answer);
+              }
+            });
+  }
+
+  private CompletableFuture<PeerAnswer> ask(String leader, PeerRequest request) {
+    return peers.apply(leader, request).orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private static UnavailableException refused(String leader, PeerAnswer answer) {
+    String why = answer instanceof PeerAnswer.Refused refused ? refused.why() : answer.toString();
+    return new UnavailableException(leader + ": " + why, null);
+  }
+}

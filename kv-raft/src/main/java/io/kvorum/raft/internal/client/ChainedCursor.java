@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.MvccCursor;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Function;
+
+/** Walks over the parts of a range, one after the other, each in its group. */
+final class ChainedCursor implements MvccCursor {
+
+  private final long ts;
+  private final Deque<MvccCursor> cursors = new ArrayDeque<>();
+
+  /**
+   * Opens all parts, so that each shows the state of {@code ts} however long the walk takes.
+   *
+   * @param parts in the order of the walk
+   * @param opener opens a part at {@code ts}
+   */
+  ChainedCursor(long ts, List<Router.Piece> parts, Function<Router.Piece, MvccCursor> opener) {
+    this.ts = ts;
+    try {
+      parts.forEach(part -> cursors.add(opener.apply(part)));
+    } catch (RuntimeException | Error e) {
+      close();
+      throw e;
+    }
+  }
+
+  @Override
+  public boolean next() {
+    while (!open().next()) {
+      if (cursors.size() == 1) {
+        return false;
+      }
+      cursors.remove().close();
+    }
+    return true;
+  }
+
+  private MvccCursor open() {
+    MvccCursor cursor = cursors.peek();
+    if (cursor == null) {
+      throw new IllegalStateException("the cursor is closed");
+    }
+    return cursor;
+  }
+
+  @Override
+  public long readTimestamp() {
+    return ts;
+  }
+
+  @Override
+  public byte[] key() {
+    return open().key();
+  }
+
+  @Override
+  public byte[] value() {
+    return open().value();
+  }
+
+  @Override
+  public boolean isLarge() {
+    return open().isLarge();
+  }
+
+  @Override
+  public long valueLength() {
+    return open().valueLength();
+  }
+
+  @Override
+  public long commitTs() {
+    return open().commitTs();
+  }
+
+  @Override
+  public long expireAt() {
+    return open().expireAt();
+  }
+
+  @Override
+  public void close() {
+    cursors.forEach(MvccCursor::close);
+    cursors.clear();
+  }
+}

@@ -1,0 +1,672 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.Codec;
+import io.kvorum.api.Commit;
+import io.kvorum.api.CommitEvent;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.KvException;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.RequestId;
+import io.kvorum.api.RequestOutcome;
+import io.kvorum.api.ScanPage;
+import io.kvorum.api.ScanToken;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.Update;
+import io.kvorum.api.UpdateResult;
+import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.raft.internal.client.GroupReads.Scanned;
+import io.kvorum.raft.internal.client.Router.Piece;
+import io.kvorum.raft.internal.client.Router.Target;
+import io.kvorum.raft.internal.health.TimeObservers;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.observe.Call;
+import io.kvorum.store.ArgumentChecks;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicated store with one timeout: checks each call, times it, and sends it to the groups
+ * that hold its keys. A call for one group of many costs what it costs in a store of one group.
+ */
+public final class KvClient implements ReplicatedKv, LeaseLog.Source {
+
+  private static final byte[] NO_BYTES = {};
+  private static final byte[] FIRST_KEY = {0};
+  private static final TimeObservers UNTIMED = new TimeObservers();
+
+  private final Router router;
+  private final Transactions transactions;
+  private final CallThreads threads;
+  private final TimeObservers times;
+  private final Duration timeout;
+  private final @Nullable Deadline end; // of the call whose steps this client makes
+
+  KvClient(
+      Router router,
+      CallThreads threads,
+      TimeObservers times,
+      Duration timeout,
+      @Nullable Deadline end) {
+    this.router = router;
+    this.transactions = router.transactions();
+    this.threads = threads;
+    this.times = times;
+    this.timeout = timeout;
+    this.end = end;
+  }
+
+  private Deadline deadline() {
+    Deadline ofCall = end;
+    return ofCall == null ? Deadline.after(timeout) : ofCall;
+  }
+
+  /* For the steps of a call that is timed as a whole. */
+  private KvClient within(Deadline deadline) {
+    return new KvClient(router, threads, UNTIMED, timeout, deadline);
+  }
+
+  /* Times a call until its end, and then hands it to the threads for code of users. */
+  private <T extends @Nullable Object> CompletableFuture<T> async(
+      Call call, Supplier<CompletableFuture<T>> work) {
+    return threads.handOver(times.timeUntil(call, work, result -> result));
+  }
+
+  private static <T> T await(CompletableFuture<T> answer, Deadline deadline) {
+    return Waiting.until(deadline, answer, UnavailableException::new);
+  }
+
+  // ---- writes --------------------------------------------------------------------------------
+
+  @Override
+  public Commit put(byte[] key, byte[] value) {
+    return commit("put", Call.PUT, List.of(new Mutation.Put(key, value, 0)));
+  }
+
+  @Override
+  public Commit delete(byte[] key) {
+    return commit("delete", Call.DELETE, List.of(new Mutation.Delete(key)));
+  }
+
+  @Override
+  public Commit write(List<Mutation> mutations) {
+    return commit("write", Call.WRITE, mutations);
+  }
+
+  @Override
+  public CompletableFuture<Commit> putAsync(byte[] key, byte[] value) {
+    return commitAsync("putAsync", Call.PUT, List.of(new Mutation.Put(key, value, 0)));
+  }
+
+  @Override
+  public CompletableFuture<Commit> deleteAsync(byte[] key) {
+    return commitAsync("deleteAsync", Call.DELETE, List.of(new Mutation.Delete(key)));
+  }
+
+  @Override
+  public CompletableFuture<Commit> writeAsync(List<Mutation> mutations) {
+    return commitAsync("writeAsync", Call.WRITE, mutations);
+  }
+
+  private Commit commit(String name, Call call, List<Mutation> mutations) {
+    transactions.refuseBeside(name);
+    return times.time(call, () -> commit(mutations, deadline()));
+  }
+
+  private Commit commit(List<Mutation> mutations, Deadline deadline) {
+    return router.call(
+        deadline,
+        routing -> {
+          Target target = routing.soleTarget(mutations);
+          return target == null
+              ? transactions.transact(tx -> writeAll(tx, mutations), deadline).join()
+              : submit(target, mutations, deadline).await();
+        });
+  }
+
+  private CompletableFuture<Commit> commitAsync(String name, Call call, List<Mutation> given) {
+    transactions.refuseBeside(name);
+    return async(
+        call,
+        () -> {
+          List<Mutation> mutations = router.resends() ? GroupWrites.copies(given) : given;
+          Deadline deadline = deadline();
+          return router.callAsync(
+              deadline,
+              routing -> {
+                Target target = routing.soleTarget(mutations);
+                return target == null
+                    ? transactions
+                        .transactAsync(tx -> writeAll(tx, mutations), deadline)
+                        .thenCompose(commit -> commit)
+                    : submit(target, mutations, deadline).commit();
+              });
+        });
+  }
+
+  private static GroupWrites.Submitted submit(
+      Target target, List<Mutation> mutations, Deadline deadline) {
+    return target.submit(until -> target.writes().write(mutations, until), false, deadline);
+  }
+
+  /* The body of a transaction that only writes. Its result is complete when the transaction is. */
+  private static CompletableFuture<Commit> writeAll(Transaction tx, List<Mutation> mutations) {
+    for (Mutation mutation : mutations) {
+      if (!(mutation instanceof Mutation.Put put)) {
+        tx.delete(mutation.key());
+      } else if (put.timeToLiveMillis() != 0) {
+        tx.put(put.key(), put.value(), Duration.ofMillis(put.timeToLiveMillis()));
+      } else {
+        tx.put(put.key(), put.value(), put.expireAt());
+      }
+    }
+    CompletableFuture<Commit> committed = new CompletableFuture<>();
+    tx.onCommit(committed::complete);
+    return committed;
+  }
+
+  // ---- updates -------------------------------------------------------------------------------
+
+  @Override
+  public UpdateResult write(List<Mutation> mutations, List<Update> updates) {
+    transactions.refuseBeside("write");
+    return times.time(Call.WRITE, () -> update(new UpdateCall(mutations, updates), deadline()));
+  }
+
+  private UpdateResult update(UpdateCall call, Deadline deadline) {
+    return router.call(
+        deadline,
+        routing -> {
+          Target target = call.target(routing);
+          return target == null
+              ? within(deadline).inTransaction(call)
+              : call.result(submit(target, call, deadline).await(), target.reads(), deadline);
+        });
+  }
+
+  @Override
+  public CompletableFuture<UpdateResult> writeAsync(
+      List<Mutation> mutations, List<Update> updates) {
+    transactions.refuseBeside("writeAsync");
+    return async(
+        Call.WRITE,
+        () -> updateAsync(new UpdateCall(GroupWrites.copies(mutations), updates), deadline()));
+  }
+
+  private CompletableFuture<UpdateResult> updateAsync(UpdateCall call, Deadline deadline) {
+    return router.callAsync(
+        deadline,
+        routing -> {
+          Target target = call.target(routing);
+          return target == null
+              ? within(deadline).inTransactionAsync(call)
+              : submit(target, call, deadline)
+                  .commit()
+                  .thenCompose(decided -> call.resultAsync(decided, target.reads(), deadline));
+        });
+  }
+
+  private static GroupWrites.Submitted submit(Target target, UpdateCall call, Deadline deadline) {
+    return target.submit(until -> call.submit(target.writes(), until), true, deadline);
+  }
+
+  private UpdateResult inTransaction(UpdateCall call) {
+    return ReplicatedKv.super.write(call.mutations(), call.updates());
+  }
+
+  private CompletableFuture<UpdateResult> inTransactionAsync(UpdateCall call) {
+    return ReplicatedKv.super.writeAsync(call.mutations(), call.updates());
+  }
+
+  // ---- prefixes ------------------------------------------------------------------------------
+
+  /* One commit if one group holds all such keys. If not, the keys are deleted in many commits,
+   * because a group can only tell of a whole prefix that it was deleted. Returns the highest. */
+  @Override
+  public Commit deletePrefix(byte[] prefix) {
+    transactions.refuseBeside("deletePrefix");
+    return times.time(
+        Call.DELETE_PREFIX,
+        () -> {
+          Deadline deadline = deadline();
+          return router.call(
+              deadline,
+              routing -> {
+                GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
+                return whole == null ? deleteEach(prefix, deadline) : whole.await();
+              });
+        });
+  }
+
+  @Override
+  public CompletableFuture<Commit> deletePrefixAsync(byte[] given) {
+    transactions.refuseBeside("deletePrefixAsync");
+    return async(
+        Call.DELETE_PREFIX,
+        () -> {
+          ArgumentChecks.prefix(given, null);
+          byte[] prefix = given.clone();
+          Deadline deadline = deadline();
+          return router.callAsync(
+              deadline,
+              routing -> {
+                GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
+                return whole == null
+                    ? CompletableFuture.supplyAsync(
+                        () -> deleteEach(prefix, deadline), threads.users())
+                    : whole.commit();
+              });
+        });
+  }
+
+  /* Null if several groups hold such keys. */
+  private static GroupWrites.@Nullable Submitted deleteWhole(
+      Router.Routing routing, byte[] prefix, Deadline deadline) {
+    ArgumentChecks.prefix(prefix, null);
+    List<Piece> pieces = routing.pieces(KeyRange.prefix(prefix), ReadOptions.linearizable());
+    if (pieces.size() != 1) {
+      return null;
+    }
+    Target target = pieces.get(0).target();
+    return target.submit(until -> target.writes().deletePrefix(prefix, until), false, deadline);
+  }
+
+  /* The first key always, so that there is a commit to return. */
+  private Commit deleteEach(byte[] prefix, Deadline deadline) {
+    byte[] first = prefix.length == 0 ? FIRST_KEY : prefix;
+    Commit highest = commit(List.of(new Mutation.Delete(first)), deadline);
+    try (MvccCursor cursor = within(deadline).openCursor(KeyRange.prefix(prefix))) {
+      Batch deletes = new Batch();
+      GroupWrites group = null;
+      while (cursor.next()) {
+        GroupWrites next =
+            router.call(deadline, routing -> routing.targetOf(cursor.key()).writes());
+        if (!deletes.isEmpty() && (next != group || deletes.isFull())) {
+          highest = later(highest, commit(deletes.take(), deadline));
+        }
+        group = next;
+        deletes.add(new Mutation.Delete(cursor.key()));
+      }
+      return deletes.isEmpty() ? highest : later(highest, commit(deletes.take(), deadline));
+    } catch (KvException e) {
+      throw new OutcomeUnknownException(
+          "some keys with the prefix were deleted, and others were not; delete it again: "
+              + e.getMessage(),
+          e);
+    }
+  }
+
+  private static Commit later(Commit one, Commit other) {
+    return one.timestamp() >= other.timestamp() ? one : other;
+  }
+
+  // ---- streams, transactions, outcomes -------------------------------------------------------
+
+  @Override
+  public Commit putStream(byte[] key, InputStream value, long expireAt) {
+    return stream(Mutation.put(key, NO_BYTES, expireAt), value);
+  }
+
+  @Override
+  public Commit putStream(byte[] key, InputStream value, Duration timeToLive) {
+    return stream(Mutation.put(key, NO_BYTES, timeToLive), value);
+  }
+
+  /* The timeout counts for finding the group, and then for each blob. */
+  private Commit stream(Mutation put, InputStream value) {
+    transactions.refuseBeside("putStream");
+    return times.time(
+        Call.STREAM,
+        () -> {
+          ArgumentChecks.writeKey(put.key());
+          Deadline deadline = deadline();
+          Target owner =
+              router.call(
+                  deadline,
+                  routing -> {
+                    Target target = routing.targetOf(put.key());
+                    target.checkOwns(put.key(), deadline);
+                    return target;
+                  });
+          return owner.stream((Mutation.Put) put, value, timeout);
+        });
+  }
+
+  @Override
+  public <T extends @Nullable Object> T transact(Function<Transaction, T> body) {
+    transactions.refuseBeside("transact");
+    return times.time(Call.TRANSACTION, () -> transactions.transact(body, deadline()));
+  }
+
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> transactAsync(
+      Function<Transaction, T> body) {
+    transactions.refuseBeside("transactAsync");
+    return async(Call.TRANSACTION, () -> transactions.transactAsync(body, deadline()));
+  }
+
+  @Override
+  public RequestOutcome outcomeOf(RequestId id) {
+    ArgumentChecks.notNull(id, "id");
+    Deadline deadline = deadline();
+    return await(router.outcomeOf(id, deadline), deadline);
+  }
+
+  @Override
+  public CompletableFuture<RequestOutcome> outcomeOfAsync(RequestId id) {
+    ArgumentChecks.notNull(id, "id");
+    return threads.handOver(router.outcomeOf(id, deadline()));
+  }
+
+  // ---- reads of keys -------------------------------------------------------------------------
+
+  @Override
+  public byte @Nullable [] get(byte[] key, ReadOptions options) {
+    return times.time(
+        Call.GET,
+        () -> {
+          Deadline deadline = check(key, options);
+          return router.call(
+              deadline, routing -> routing.readsOf(key, options).get(key, options, deadline));
+        });
+  }
+
+  @Override
+  public CompletableFuture<byte @Nullable []> getAsync(byte[] given, ReadOptions options) {
+    return async(
+        Call.GET,
+        () -> {
+          Deadline deadline = check(given, options);
+          byte[] key = given.clone();
+          return router.callAsync(
+              deadline, routing -> routing.readsOf(key, options).getAsync(key, options, deadline));
+        });
+  }
+
+  @Override
+  public @Nullable LargeValue openStream(byte[] key, ReadOptions options) {
+    return times.time(
+        Call.OPEN,
+        () -> {
+          Deadline deadline = check(key, options);
+          return router.call(
+              deadline,
+              routing -> routing.readsOf(key, options).openStream(key, options, deadline));
+        });
+  }
+
+  /* Each key counts as a get. */
+  @Override
+  public List<KeyValue> getAll(Collection<byte[]> keys, ReadOptions options) {
+    ArgumentChecks.notNull(keys, "keys");
+    ArgumentChecks.notNull(options, "options");
+    keys.forEach(ArgumentChecks::readKey);
+    if (keys.isEmpty()) {
+      return List.of();
+    }
+    Deadline deadline = deadline();
+    ReadOptions moment =
+        options instanceof ReadOptions.At
+            ? options
+            : ReadOptions.at(
+                router.call(deadline, routing -> routing.timestampOf(keys, options, deadline)));
+    return new KvClient(router, threads, times, timeout, deadline).getEach(keys, moment);
+  }
+
+  private List<KeyValue> getEach(Collection<byte[]> keys, ReadOptions moment) {
+    return ReplicatedKv.super.getAll(keys, moment);
+  }
+
+  @Override
+  public long readTimestamp(ReadOptions options) {
+    ArgumentChecks.notNull(options, "options");
+    return timestampOfAll(options, deadline());
+  }
+
+  private long timestampOfAll(ReadOptions options, Deadline deadline) {
+    return options instanceof ReadOptions.At at
+        ? at.timestamp()
+        : await(router.timestamps().find(options, deadline), deadline);
+  }
+
+  private Deadline check(byte[] key, ReadOptions options) {
+    ArgumentChecks.readKey(key);
+    ArgumentChecks.notNull(options, "options");
+    return deadline();
+  }
+
+  private Deadline check(KeyRange range, ReadOptions options) {
+    ArgumentChecks.range(range);
+    ArgumentChecks.notNull(options, "options");
+    return deadline();
+  }
+
+  // ---- reads of ranges -----------------------------------------------------------------------
+
+  @Override
+  public List<KeyValue> scan(KeyRange range, int limit, ReadOptions options) {
+    return times.time(Call.SCAN, () -> read(range, false, limit, options).entries());
+  }
+
+  @Override
+  public List<KeyValue> reverseScan(KeyRange range, int limit, ReadOptions options) {
+    return times.time(Call.SCAN, () -> read(range, true, limit, options).entries());
+  }
+
+  @Override
+  public ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options) {
+    return times.time(
+        Call.SCAN,
+        () -> page(read(range, reverse, oneMore(limit), options), range, reverse, limit));
+  }
+
+  @Override
+  public ScanPage scanPage(ScanToken token, int limit) {
+    ArgumentChecks.notNull(token, "token");
+    return scanPage(token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()));
+  }
+
+  @Override
+  public CompletableFuture<List<KeyValue>> scanAsync(
+      KeyRange range, int limit, ReadOptions options) {
+    return async(
+        Call.SCAN, () -> readAsync(range, false, limit, options).thenApply(Scanned::entries));
+  }
+
+  @Override
+  public CompletableFuture<List<KeyValue>> reverseScanAsync(
+      KeyRange range, int limit, ReadOptions options) {
+    return async(
+        Call.SCAN, () -> readAsync(range, true, limit, options).thenApply(Scanned::entries));
+  }
+
+  @Override
+  public CompletableFuture<ScanPage> scanPageAsync(
+      KeyRange range, boolean reverse, int limit, ReadOptions options) {
+    return async(
+        Call.SCAN,
+        () ->
+            readAsync(range, reverse, oneMore(limit), options)
+                .thenApply(found -> page(found, range, reverse, limit)));
+  }
+
+  @Override
+  public CompletableFuture<ScanPage> scanPageAsync(ScanToken token, int limit) {
+    ArgumentChecks.notNull(token, "token");
+    return scanPageAsync(
+        token.remaining(), token.reverse(), limit, ReadOptions.at(token.timestamp()));
+  }
+
+  @Override
+  public MvccCursor openCursor(KeyRange range, boolean reverse, ReadOptions options) {
+    return times.time(
+        Call.OPEN,
+        () -> {
+          Deadline deadline = check(range, options);
+          return router.call(
+              deadline,
+              routing -> {
+                List<Piece> pieces = routing.pieces(range, options);
+                if (pieces.size() == 1) {
+                  return pieces.get(0).reads().openCursor(range, reverse, options, deadline);
+                }
+                long ts = timestampOfAll(options, deadline);
+                return new ChainedCursor(
+                    ts,
+                    inOrder(routing, range, reverse, ts),
+                    piece ->
+                        piece
+                            .reads()
+                            .openCursor(piece.keys(), reverse, ReadOptions.at(ts), deadline));
+              });
+        });
+  }
+
+  /* Where one group holds the whole range, it answers alone. */
+  private Scanned read(KeyRange range, boolean reverse, int limit, ReadOptions options) {
+    Deadline deadline = check(range, options);
+    return router.call(
+        deadline,
+        routing -> {
+          List<Piece> pieces = routing.pieces(range, options);
+          if (pieces.size() == 1) {
+            return pieces.get(0).reads().scan(range, reverse, limit, options, deadline);
+          }
+          long ts = timestampOfAll(options, deadline);
+          List<KeyValue> found = new ArrayList<>();
+          for (Piece piece : inOrder(routing, range, reverse, ts)) {
+            int left = limit - found.size();
+            if (left > 0) {
+              found.addAll(
+                  piece
+                      .reads()
+                      .scan(piece.keys(), reverse, left, ReadOptions.at(ts), deadline)
+                      .entries());
+            }
+          }
+          return new Scanned(found, ts);
+        });
+  }
+
+  /* A read over several groups waits for them, which no reader's thread may do. */
+  private CompletableFuture<Scanned> readAsync(
+      KeyRange range, boolean reverse, int limit, ReadOptions options) {
+    Deadline deadline = check(range, options);
+    return router.callAsync(
+        deadline,
+        routing -> {
+          List<Piece> pieces = routing.pieces(range, options);
+          return pieces.size() == 1
+              ? pieces.get(0).reads().scanAsync(range, reverse, limit, options, deadline)
+              : CompletableFuture.supplyAsync(
+                  () -> within(deadline).read(range, reverse, limit, options), threads.users());
+        });
+  }
+
+  private static List<Piece> inOrder(
+      Router.Routing routing, KeyRange range, boolean reverse, long ts) {
+    List<Piece> pieces = new ArrayList<>(routing.pieces(range, ReadOptions.at(ts)));
+    if (reverse) {
+      Collections.reverse(pieces);
+    }
+    return pieces;
+  }
+
+  /* The entry behind a page tells whether there is another one. */
+  private static int oneMore(int limit) {
+    if (limit < 1 || limit == Integer.MAX_VALUE) {
+      throw new InvalidArgumentException(
+          "a page's limit is " + limit + ", allowed are 1 to " + (Integer.MAX_VALUE - 1));
+    }
+    return limit + 1;
+  }
+
+  private static ScanPage page(Scanned scanned, KeyRange range, boolean reverse, int limit) {
+    List<KeyValue> found = scanned.entries();
+    if (found.size() <= limit) {
+      return new ScanPage(found, Optional.empty());
+    }
+    KeyRange rest = Ranges.after(range, found.get(limit - 1).key(), reverse);
+    return new ScanPage(
+        found.subList(0, limit), Optional.of(new ScanToken(rest, scanned.timestamp(), reverse)));
+  }
+
+  // ---- watches, maps, leases -----------------------------------------------------------------
+
+  @Override
+  public Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs) {
+    checkWatch(range, afterTs);
+    return router.watch(range, afterTs, null);
+  }
+
+  @Override
+  public Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs, Duration progressEvery) {
+    checkWatch(range, afterTs);
+    ArgumentChecks.notNull(progressEvery, "progressEvery");
+    if (progressEvery.compareTo(SHORTEST_PROGRESS) < 0
+        || progressEvery.compareTo(LONGEST_PROGRESS) > 0) {
+      throw new InvalidArgumentException(
+          "progressEvery is "
+              + progressEvery
+              + ", allowed are "
+              + SHORTEST_PROGRESS
+              + " to "
+              + LONGEST_PROGRESS);
+    }
+    return router.watch(range, afterTs, progressEvery);
+  }
+
+  private static void checkWatch(KeyRange range, long afterTs) {
+    ArgumentChecks.range(range);
+    ArgumentChecks.timestamp(afterTs, "afterTs");
+  }
+
+  @Override
+  public <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
+    KvMap<K, V> map = ReplicatedKv.super.map(prefix, keys, values);
+    router.prefixes().add(prefix);
+    return map;
+  }
+
+  @Override
+  public LeaseLog leaseLog() {
+    return router.leases();
+  }
+
+  @Override
+  public Duration timeout() {
+    return timeout;
+  }
+
+  @Override
+  public boolean owns(Transaction transaction) {
+    return transactions.storeId().owns(transaction);
+  }
+
+  @Override
+  public ReplicatedKv withTimeout(Duration newTimeout) {
+    Deadline.checkTimeout(newTimeout, "timeout");
+    return new KvClient(router, threads, times, newTimeout, null);
+  }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.KeyLockedException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A write to one group that is sent again, until its deadline, while transactions lock its keys.
+ * Over several groups that is normal, and lasts as long as a commit takes.
+ */
+public final class LockRetries {
+
+  private static final Backoff BACKOFF = Backoff.ofMillis(1, 50);
+
+  /* The write keeps its deadline itself; this is for a timer that is closed between two attempts. */
+  private static final long GRACE_MILLIS = 2_000;
+
+  private final Function<Deadline, GroupWrites.Submitted> way;
+  private final Deadline deadline;
+  private final Scheduler scheduler;
+  private final CompletableFuture<Commit> result = new CompletableFuture<>();
+
+  // guarded by this
+  private GroupWrites.@Nullable Submitted current;
+  private boolean givenUp;
+  private int retries;
+
+  /**
+   * @param way submits the write once
+   */
+  public LockRetries(
+      Function<Deadline, GroupWrites.Submitted> way, Deadline deadline, Scheduler scheduler) {
+    this.way = way;
+    this.deadline = deadline;
+    this.scheduler = scheduler;
+  }
+
+  /** Submits it; throws what the way throws the first time. */
+  public GroupWrites.Submitted submit() {
+    attempt();
+    return new GroupWrites.Submitted(deadline, this::giveUp, result);
+  }
+
+  private synchronized void attempt() {
+    if (givenUp) {
+      return;
+    }
+    GroupWrites.Submitted submitted = way.apply(deadline);
+    current = submitted;
+    CompletableFuture<Commit> unused = submitted.commit().whenComplete(this::ended);
+  }
+
+  private void ended(@Nullable Commit commit, @Nullable Throwable error) {
+    if (commit != null) {
+      result.complete(commit);
+      return;
+    }
+    Throwable cause = error == null ? new IllegalStateException() : CompletionCause.of(error);
+    if (!(cause instanceof KeyLockedException) || !isSentAgain()) {
+      result.completeExceptionally(cause);
+    }
+  }
+
+  private synchronized boolean isSentAgain() {
+
+    current = null;
+    if (retries == 0) {
+      CompletableFuture<Commit> unused =
+          result.orTimeout(deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+    return scheduler.retry(BACKOFF, retries++, deadline, this::again);
+  }
+
+  private void again() {
+    try {
+      attempt();
+    } catch (RuntimeException e) {
+      result.completeExceptionally(e);
+    }
+  }
+
+  private synchronized KvException giveUp(String why, @Nullable Throwable cause) {
+    givenUp = true;
+    return current == null
+        ? new UnavailableException(why + "; a transaction locked a key of the write", cause)
+        : current.giveUp().because(why, cause);
+  }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.protocol;
+
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request with its address.
+ *
+ * @param history that of the sender's first group; null if it knows none
+ * @param group the id of the Raft group; null for the first group of the node
+ */
+public record Addressed(@Nullable UUID history, @Nullable UUID group, PeerRequest request) {}

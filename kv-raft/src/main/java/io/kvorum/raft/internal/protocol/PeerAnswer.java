@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.protocol;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.NodeProto.StatusProto;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** What a replica answers another one. */
+public sealed interface PeerAnswer {
+
+  /** The command was applied, with this reply of the state machine. */
+  record Applied(ByteString reply) implements PeerAnswer {}
+
+  /**
+   * The term of the answering replica.
+   *
+   * @param promiseMillis how long from now on it will support no other leader than the asker
+   */
+  record Term(long term, long promiseMillis) implements PeerAnswer {}
+
+  /** A read may be served once this log index is applied. */
+  record Index(long index) implements PeerAnswer {}
+
+  /** It was not done, or it is not known. */
+  record Refused(StatusProto status) implements PeerAnswer {
+
+    /** With the usual exception of this kind. */
+    public Refused(Refusal refusal, String why) {
+      this(Status.of(refusal, why));
+    }
+
+    /** Because of this exception. */
+    public static Refused of(Throwable error) {
+      return new Refused(Status.of(error));
+    }
+
+    /** What the asker may conclude. */
+    public Refusal refusal() {
+      return Status.refusal(status);
+    }
+
+    /** The reason, for people. */
+    public String why() {
+      return status.getMessage();
+    }
+
+    /** A new exception with the type and the fields of the original one. */
+    public RuntimeException exception() {
+      return Status.exception(status);
+    }
+
+    @Override
+    public String toString() {
+      return "Refused[refusal=" + refusal() + ", why=" + why() + "]";
+    }
+  }
+
+  /** Nothing was done: the node has another history than the asker. */
+  record OtherHistory() implements PeerAnswer {}
+
+  /** It was done. */
+  record Done() implements PeerAnswer {}
+
+  /**
+   * How the answering replica stands to its group.
+   *
+   * @param term the highest it knows of
+   * @param remembers whether its directory holds all that it has promised
+   * @param outdatesAsker whether it has seen a later start of the asker
+   * @param beganWithAsker whether the asker's directory started for the first time with its own
+   * @param isAfterRemoval whether its node has deleted what it once held of the group
+   * @param epochMillis the clock of its host, in milliseconds since 1970
+   */
+  record Acquainted(
+      long term,
+      boolean remembers,
+      boolean outdatesAsker,
+      boolean beganWithAsker,
+      boolean isAfterRemoval,
+      long epochMillis)
+      implements PeerAnswer {}
+
+  /**
+   * What the answering replica's host and release are like.
+   *
+   * @param epochMillis the clock, in milliseconds since 1970
+   * @param level the highest feature level that the release can do, see {@code
+   *     io.kvorum.fsm.interpret.FeatureLevel}
+   */
+  record Clock(long epochMillis, int level) implements PeerAnswer {}
+
+  /**
+   * The members of the group, as the answering replica sees them.
+   *
+   * @param group id of the Raft group, which follows from the name of the cluster
+   * @param self the answering replica
+   * @param level as in {@link Clock}
+   * @param members by name
+   */
+  record Members(UUID group, String self, int level, SortedMap<String, GroupMember> members)
+      implements PeerAnswer {
+
+    /** {@code host:port} of each one that votes, by name. */
+    public SortedMap<String, String> addresses() {
+      SortedMap<String, String> addresses = new TreeMap<>();
+      members.forEach(
+          (id, member) -> {
+            if (member.role() == GroupMember.Role.VOTER) {
+              addresses.put(id, member.address());
+            }
+          });
+      return addresses;
+    }
+  }
+
+  /**
+   * The condition of the answering replica.
+   *
+   * @param facts texts by name. The asker ignores names that it does not know, so a release may add
+   *     some.
+   */
+  record Condition(Map<String, String> facts) implements PeerAnswer {
+
+    /** Why the replica has not caught up; absent when it has. */
+    public static final String BEHIND = "behind";
+
+    /** Why its node has not caught up in a further group; told by the first group alone. */
+    public static final String GROUPS_BEHIND = "groups-behind";
+
+    /** Why the replica should not lead; absent when it may. */
+    public static final String UNFIT = "unfit";
+
+    public Condition {
+      facts = Map.copyOf(facts);
+    }
+
+    /** The fact of this name. */
+    public Optional<String> fact(String name) {
+      return Optional.ofNullable(facts.get(name));
+    }
+  }
+
+  /** The checksum of a part of the log. */
+  record Digest(long checksum) implements PeerAnswer {}
+
+  /**
+   * The writes of the group are held up.
+   *
+   * @param number of this pause
+   * @param lastCommitTs of all that was written before
+   * @param prepared transactions that other groups decide, and whose parts here have not ended
+   */
+  record Paused(long number, long lastCommitTs, List<TransactionId> prepared)
+      implements PeerAnswer {
+    public Paused {
+      prepared = List.copyOf(prepared);
+    }
+  }
+
+  /**
+   * What each group says to its heartbeat, in the same order.
+   *
+   * @param replies each as Ratis writes it; empty when there is none
+   */
+  record Heartbeats(List<ByteString> replies) implements PeerAnswer {
+    public Heartbeats {
+      replies = List.copyOf(replies);
+    }
+  }
+
+  /**
+   * A part of a large value is stored durably.
+   *
+   * @param busy whether the replica has users to serve besides
+   */
+  record BlobStored(boolean busy) implements PeerAnswer {}
+
+  /**
+   * The bytes of a part of a large value, as they were read: the asker compares them. None: the
+   * part is not here, or damaged.
+   */
+  record BlobIs(ByteString content) implements PeerAnswer {}
+
+  /** The result of a call; {@code node.proto} names the fields of each kind. */
+  record Result(ResultProto result) implements PeerAnswer {}
+}

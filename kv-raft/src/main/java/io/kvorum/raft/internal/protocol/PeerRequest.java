@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.protocol;
+
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** What one replica asks another one. */
+public sealed interface PeerRequest {
+
+  /**
+   * Propose this command. Answered with {@link PeerAnswer.Applied} or {@link PeerAnswer.Refused}.
+   *
+   * @param timeoutMillis how long the asker will wait
+   * @param mayForward whether a follower passes it on to the leader, perhaps more than once. If
+   *     not, only a leader proposes it, at most once
+   */
+  record Submit(ByteString command, long timeoutMillis, boolean mayForward) implements PeerRequest {
+
+    /** For the leader alone. */
+    public Submit(ByteString command, long timeoutMillis) {
+      this(command, timeoutMillis, false);
+    }
+  }
+
+  /**
+   * What is your term, and for how long do you support me? Answered with {@link PeerAnswer.Term}.
+   *
+   * @param asker who asks, as the leader
+   */
+  record TermProbe(String asker) implements PeerRequest {}
+
+  /**
+   * Up to where must a read that begins now have applied the log? Answered with {@link
+   * PeerAnswer.Index} or {@link PeerAnswer.Refused}.
+   *
+   * @param asker who asks, so that it is told at once what is committed
+   * @param timeoutMillis how long the asker will wait
+   * @param byLease whether the leader's lease is enough of a confirmation
+   * @param term what the asker would answer to a {@link TermProbe}, which it may spare; version 0.1
+   *     refuses a question with it as {@link Refusal#INVALID}
+   */
+  record ReadIndex(String asker, long timeoutMillis, boolean byLease, OptionalLong term)
+      implements PeerRequest {
+
+    /** Without a term. */
+    public ReadIndex(String asker, long timeoutMillis, boolean byLease) {
+      this(asker, timeoutMillis, byLease, OptionalLong.empty());
+    }
+  }
+
+  /**
+   * You lead: hand leadership over to this replica. Answered with {@link PeerAnswer.Done} or {@link
+   * PeerAnswer.Refused}.
+   *
+   * @param timeoutMillis how long the asker will wait
+   */
+  record Transfer(String to, long timeoutMillis) implements PeerRequest {}
+
+  /**
+   * I have started: do you know a later start of mine, and what is your term? Answered with {@link
+   * PeerAnswer.Acquainted}, by version 0.1 with {@link Refusal#INVALID}.
+   *
+   * @param start as {@code io.kvorum.raft.internal.member.Incarnation} writes it
+   * @param remembers whether the asker takes its directory for all that it has promised
+   * @param members names of the members of the asker's group
+   * @param address where the asker is reached
+   */
+  record Greeting(
+      String asker, String start, boolean remembers, SortedSet<String> members, String address)
+      implements PeerRequest {}
+
+  /**
+   * What does the clock of your host say, and what can your release do? Answered with {@link
+   * PeerAnswer.Clock}, by version 0.1 with {@link Refusal#INVALID}.
+   */
+  record Clock() implements PeerRequest {}
+
+  /**
+   * Who are the members of your group? Answered with {@link PeerAnswer.Members}, by version 0.1
+   * with {@link Refusal#INVALID}, as the next two.
+   */
+  record AskMembers() implements PeerRequest {}
+
+  /**
+   * Have you caught up, and are you fit to lead? Answered from memory with {@link
+   * PeerAnswer.Condition}, by versions 0.1 and 0.2 with {@link Refusal#INVALID}.
+   */
+  record AskCondition() implements PeerRequest {}
+
+  /**
+   * You lead: take this replica into the group. Answered with {@link PeerAnswer.Done} when it is a
+   * member, or {@link PeerAnswer.Refused}.
+   *
+   * @param timeoutMillis how long the asker will wait
+   */
+  record AddMember(String id, String address, long timeoutMillis) implements PeerRequest {}
+
+  /**
+   * You lead: remove this replica from the group. Answered as {@link AddMember}.
+   *
+   * @param timeoutMillis how long the asker will wait
+   */
+  record RemoveMember(String id, long timeoutMillis) implements PeerRequest {}
+
+  /**
+   * What is the checksum of this part of the log that you have applied? Answered with {@link
+   * PeerAnswer.Digest}, or a refusal by one that does not know it.
+   *
+   * @param window which part, see {@code io.kvorum.fsm.LogDigests}
+   */
+  record Digest(long window) implements PeerRequest {}
+
+  /**
+   * You lead: hold up the writes of the group for a moment. Answered with {@link PeerAnswer.Paused}
+   * or {@link PeerAnswer.Refused}.
+   */
+  record Pause() implements PeerRequest {}
+
+  /**
+   * Go on with the writes that you hold up for me, or bring the log to a timestamp before. Answered
+   * with {@link PeerAnswer.Done} if nothing was written until now, or {@link PeerAnswer.Refused}.
+   *
+   * @param number as in {@link PeerAnswer.Paused}
+   * @param after all later commits get higher timestamps, and the writes are held up further; 0: go
+   *     on
+   */
+  record Resume(long number, long after) implements PeerRequest {}
+
+  /**
+   * About turns of transactions on a contended key. Answered with {@link PeerAnswer.Done}, by
+   * versions 0.1 and 0.2 with {@link Refusal#INVALID}.
+   *
+   * @param number names the turn; drawn at random by the node that takes it
+   */
+  record Turn(Step step, long number, ByteString key) implements PeerRequest {
+
+    /** What is said. */
+    public enum Step {
+      /** You lead: answer when it is my turn. */
+      TAKE(0),
+      /** My turn has ended, or I wait for it no more. */
+      END(1),
+      /** You lead: I have lost in my turn, so tell the voters that the key is contended. */
+      LOST(2),
+      /** Have your callers take turns on the key for a while. */
+      CONTENDED(3);
+
+      final byte code;
+
+      Step(int code) {
+        this.code = (byte) code;
+      }
+    }
+  }
+
+  /**
+   * Store a part of a large value. Answered with {@link PeerAnswer.BlobStored} or {@link
+   * PeerAnswer.Refused}.
+   */
+  record StoreBlob(Blob blob, ByteString content) implements PeerRequest {}
+
+  /**
+   * Give me a part of a large value. Answered with {@link PeerAnswer.BlobIs}, or {@link
+   * PeerAnswer.Refused} if that cannot be told now.
+   */
+  record FetchBlob(Blob blob) implements PeerRequest {}
+
+  /**
+   * Do you hold every part of a large value that your store refers to, when you have applied this
+   * entry of the log? Answered with {@link PeerAnswer.Done} or {@link PeerAnswer.Refused}.
+   *
+   * @param upload asks for the parts of this one only; 0: for all
+   */
+  record HoldsBlobs(long index, long upload) implements PeerRequest {}
+
+  /**
+   * Heartbeats of Raft for several groups of your node, one for each. Answered with {@link
+   * PeerAnswer.Heartbeats}, or a refusal by one that does not know them. It is for no group.
+   *
+   * @param beats each a request to append nothing, as Ratis writes it
+   */
+  record Heartbeats(List<ByteString> beats) implements PeerRequest {
+    public Heartbeats {
+      beats = List.copyOf(beats);
+    }
+  }
+
+  /** A call of a client. Answered with {@link PeerAnswer.Result} or {@link PeerAnswer.Refused}. */
+  record Call(CallProto call) implements PeerRequest {}
+}

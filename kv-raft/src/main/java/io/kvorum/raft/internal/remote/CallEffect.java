@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.remote;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.NodeProto.StatusProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Status;
+import io.kvorum.raft.internal.rpc.NeverSentException;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** What a call does to the group. It decides what the caller knows when no result comes. */
+public enum CallEffect {
+  /** The call changes nothing. */
+  READS,
+
+  /** The call may take effect although its answer is lost. */
+  CHANGES;
+
+  /**
+   * The result of a call. The future fails with the exception that a refusal or a loss stands for.
+   */
+  public CompletableFuture<ResultProto> result(
+      String address, CompletableFuture<PeerAnswer> asked) {
+    return asked.handle(
+        (answer, error) -> {
+          if (answer instanceof PeerAnswer.Result result) {
+            return result.result();
+          } else if (answer instanceof PeerAnswer.Refused refused) {
+            throw refusal(address, refused);
+          } else if (error == null) {
+            throw lost(address + " has answered " + answer, null);
+          }
+          throw lost(
+              address + " does not answer: " + CompletionCause.reason(error),
+              CompletionCause.of(error));
+        });
+  }
+
+  /** The exception for a call whose answer has not come. */
+  public KvException lost(String why, @Nullable Throwable cause) {
+    return this == READS || cause instanceof NeverSentException
+        ? new UnavailableException(why, cause)
+        : new OutcomeUnknownException(
+            "the outcome is unknown, the change may have taken effect: " + why, cause);
+  }
+
+  /* The address tells the operator which of the nodes has refused. */
+  private static RuntimeException refusal(String address, PeerAnswer.Refused refused) {
+    StatusProto status = refused.status();
+    String why = address + ": " + refused.why();
+    return refused.refusal() == Refusal.NOT_LEADER
+        ? new UnavailableException(why, null)
+        : Status.exception(status.toBuilder().setMessage(why).build());
+  }
+}

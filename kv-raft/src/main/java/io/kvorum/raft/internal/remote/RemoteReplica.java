@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.remote;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.FileProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * The calls that are about one running replica, not about its group: its status, a copy of its
+ * store, moving its large values. Each throws {@link UnavailableException} when the replica does
+ * not answer.
+ */
+public final class RemoteReplica {
+
+  /** A checkpoint has two minutes to begin. */
+  public static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  private final String member;
+  private final PeerLinks links;
+
+  /**
+   * Connects with the first call.
+   *
+   * @param member its name or its address
+   * @param links to its group
+   */
+  public RemoteReplica(String member, PeerLinks links) {
+    this.member = member;
+    this.links = links;
+  }
+
+  /** What the replica tells of itself, by name. */
+  public Map<String, String> status() {
+    return new LinkedHashMap<>(ask(CallProto.newBuilder().setReport(true)).getFactsMap());
+  }
+
+  /**
+   * Writes a backup of everything that the replica has applied into a folder of this host, as
+   * {@link io.kvorum.raft.KvNode#backup(Path)} does on the replica's own.
+   */
+  public Backup backup(Path folder) {
+    try (CheckpointExport.Source copy = checkpoint()) {
+      return Backups.write(copy, folder, () -> false);
+    }
+  }
+
+  /** A new checkpoint of the replica. */
+  public CheckpointExport.Source checkpoint() {
+    ResultProto copy = ask(CallProto.newBuilder().setCheckpoint(true));
+    return new RemoteCopy(this, copy.getHandle(), copy.getContent().toByteArray());
+  }
+
+  /**
+   * What {@link #moveLargeValues} has done.
+   *
+   * @param values how many it has moved
+   * @param bytes of them
+   * @param ended false: it goes on
+   */
+  public record Moved(long values, long bytes, boolean ended) {}
+
+  /**
+   * Has the replica move the bytes of large values out of the store into files beside it, where
+   * they are since version 0.2; or asks how far that is. Returns at once.
+   *
+   * @throws KvException if it has ended early, saying why
+   */
+  public Moved moveLargeValues() {
+    ResultProto told = ask(CallProto.newBuilder().setRelocate(true));
+    Moved moved =
+        new Moved(told.getMoved().getFirst(), told.getMoved().getSecond(), !told.getMore());
+    if (told.hasText()) {
+      throw new KvException(moved.values() + " large values were moved, then: " + told.getText());
+    }
+    return moved;
+  }
+
+  ByteString part(long handle, String path, long offset) {
+    return ask(CallProto.newBuilder()
+            .setFile(FileProto.newBuilder().setHandle(handle).setPath(path).setOffset(offset)))
+        .getContent();
+  }
+
+  /* The replica closes it by itself if it does not hear this. */
+  void done(long handle) {
+    CompletableFuture<ResultProto> unused = send(CallProto.newBuilder().setClose(handle));
+  }
+
+  private ResultProto ask(CallProto.Builder call) {
+    try {
+      return send(call).join();
+    } catch (CompletionException e) {
+      throw CompletionCause.of(e) instanceof RuntimeException known ? known : e;
+    }
+  }
+
+  private CompletableFuture<ResultProto> send(CallProto.Builder call) {
+    return CallEffect.READS.result(member, links.ask(member, new PeerRequest.Call(call.build())));
+  }
+}

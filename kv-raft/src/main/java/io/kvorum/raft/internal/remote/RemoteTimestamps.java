@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.remote;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto.Scope;
+import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/**
+ * Has a member of a remote group find read timestamps.
+ *
+ * @param before is told of each read first
+ */
+record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, Deadline> before)
+    implements TimestampSource {
+
+  /** Begins a read. */
+  ReadProto.Builder read(ReadOptions options, Deadline deadline) {
+    before.accept(options, deadline);
+    return Protos.read(options).setScope(scope);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
+    return ask(read(options, deadline), deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
+    return find(KeyRange.only(key), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
+    return ask(read(options, deadline).setKeys(Protos.range(keys)), deadline);
+  }
+
+  /* A moment of all shards is no timestamp of the group that tells it. */
+  private CompletableFuture<Long> ask(ReadProto.Builder read, Deadline deadline) {
+    return members
+        .read(CallProto.Builder::setTimestamp, read, deadline)
+        .thenApply(told -> told.result().getTimestamp())
+        .thenApply(ts -> scope == Scope.ALL_SHARDS ? ts : (Long) members.reached(ts));
+  }
+}

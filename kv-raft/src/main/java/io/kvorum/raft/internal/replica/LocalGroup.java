@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.CommitEvent;
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.KeyRange;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.client.BarrierCalls;
+import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.GroupOutcomes;
+import io.kvorum.raft.internal.client.GroupReads;
+import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.watch.CommitSource;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import org.jspecify.annotations.Nullable;
+
+/** A group of which this node has a replica. */
+public record LocalGroup(Replica replica) implements GroupClient {
+
+  @Override
+  public long number() {
+    return replica.server().group().getMostSignificantBits();
+  }
+
+  @Override
+  public CheckpointableStore store() {
+    return replica.state().store();
+  }
+
+  @Override
+  public CheckpointableStore store(Deadline deadline) {
+    return store();
+  }
+
+  @Override
+  public long lastCommitTs() {
+    return replica.state().applied().lastCommitTs();
+  }
+
+  @Override
+  public CompletableFuture<Long> awaitTimestamp(long ts) {
+    return replica.state().applied().awaitTimestamp(ts);
+  }
+
+  @Override
+  public TimestampSource timestamps() {
+    return replica.readTimestamps();
+  }
+
+  @Override
+  public GroupWrites writes() {
+    return replica.writes();
+  }
+
+  @Override
+  public GroupReads reads() {
+    return replica.reads();
+  }
+
+  @Override
+  public GroupOutcomes outcomes() {
+    return replica.outcomes();
+  }
+
+  @Override
+  public CommitSource commits() {
+    return replica.commits();
+  }
+
+  @Override
+  public Flow.Publisher<CommitEvent> watch(
+      KeyRange range, long afterTs, @Nullable Duration progressEvery) {
+    return replica.watches().publisher(range, afterTs, progressEvery);
+  }
+
+  @Override
+  public boolean isLocal() {
+    return true;
+  }
+
+  @Override
+  public Serving serving() {
+    return replica.state().serving();
+  }
+
+  @Override
+  public OptionalLong leaderTimestamp() {
+    return isLedHere() && replica.state().applied().applied().term() == replica.server().term()
+        ? OptionalLong.of(lastCommitTs())
+        : OptionalLong.empty();
+  }
+
+  @Override
+  public CompletableFuture<Reply> urgently(Request request, Deadline deadline) {
+    return replica.urgently(request, deadline);
+  }
+
+  @Override
+  public BarrierCalls pauses() {
+    return replica.pauses().calls();
+  }
+
+  @Override
+  public SortedMap<String, GroupMember> members() {
+    return replica.membership().roster().find().join();
+  }
+
+  @Override
+  public void lead(String member, Deadline deadline) {
+    replica
+        .leadership()
+        .transfer(member, Duration.ofMillis(Math.max(1, deadline.remainingMillis())));
+  }
+
+  @Override
+  public boolean isLedHere() {
+    return replica.server().isReadyLeader();
+  }
+
+  @Override
+  public long millis() {
+    return replica.state().clock().millis();
+  }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Replies;
+import io.kvorum.raft.internal.blob.NodeBlobs;
+import io.kvorum.raft.internal.member.Handshake;
+import io.kvorum.raft.internal.member.Identities;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.read.ReadIndexes;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.service.Dispatcher;
+import io.kvorum.raft.internal.submit.Submitter;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** What a replica answers to the requests of other nodes. */
+record PeerHandlers(
+    Replica replica,
+    Submitter submitter,
+    ReadIndexes reads,
+    Handshake handshake,
+    Identities identities,
+    NodeBlobs blobs,
+    GroupBlobs groupBlobs) {
+
+  void register(Dispatcher dispatcher) {
+    GroupServer server = replica.server();
+    Membership membership = replica.membership();
+    dispatcher.on(PeerRequest.Submit.class, this::submit);
+    dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
+    dispatcher.on(PeerRequest.Turn.class, submitter.turns()::answer);
+    dispatcher.on(PeerRequest.Pause.class, replica.pauses()::answer);
+    dispatcher.on(PeerRequest.Resume.class, replica.pauses()::answer);
+    dispatcher.on(PeerRequest.StoreBlob.class, blobs::answer);
+    dispatcher.on(PeerRequest.FetchBlob.class, blobs::answer);
+    dispatcher.on(PeerRequest.HoldsBlobs.class, groupBlobs::answer);
+    dispatcher.on(PeerRequest.AddMember.class, add -> done(membership.changeHere(add)));
+    dispatcher.on(PeerRequest.RemoveMember.class, remove -> done(membership.changeHere(remove)));
+    dispatcher.on(
+        PeerRequest.Transfer.class,
+        to ->
+            done(
+                replica
+                    .leadership()
+                    .transferHere(to.to(), Dispatcher.deadline(to.timeoutMillis()))));
+    // The promise first: one of an earlier term comes with a later term, and counts for nothing.
+    dispatcher.atOnce(
+        PeerRequest.TermProbe.class,
+        (probe, sender) -> handshake.term(server.supportMillis(probe.asker())));
+    dispatcher.atOnce(
+        PeerRequest.Greeting.class,
+        (greeting, sender) ->
+            identities.isOutsider(greeting, sender)
+                ? handshake.answerOutsider()
+                : handshake.answer(greeting));
+    dispatcher.atOnce(
+        PeerRequest.Clock.class,
+        (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), FeatureLevel.NEWEST));
+    dispatcher.atOnce(PeerRequest.Digest.class, (digest, sender) -> digest(digest.window()));
+    dispatcher.atOnce(
+        PeerRequest.AskCondition.class, (ask, sender) -> replica.health().condition());
+    dispatcher.atOnce(
+        PeerRequest.AskMembers.class,
+        (ask, sender) ->
+            new PeerAnswer.Members(
+                server.group(), server.self(), FeatureLevel.NEWEST, membership.roster().seen()));
+  }
+
+  private static CompletableFuture<PeerAnswer> done(CompletableFuture<?> work) {
+    return work.thenApply(nothing -> new PeerAnswer.Done());
+  }
+
+  /* A client numbers its writes, so they may be passed on twice. A lease goes to the leader itself. */
+  private CompletableFuture<PeerAnswer> submit(PeerRequest.Submit submit) {
+    Deadline deadline = Dispatcher.deadline(submit.timeoutMillis());
+    boolean forwards =
+        submit.mayForward() && !replica.server().isElected() && !Commands.isLease(submit.command());
+    return (forwards
+            ? submitter.submit(submit.command(), deadline)
+            : submitter.submitHere(submit.command(), deadline))
+        .thenApply(reply -> new PeerAnswer.Applied(Replies.encode(reply)));
+  }
+
+  private CompletableFuture<PeerAnswer> readIndex(PeerRequest.ReadIndex read) {
+    return reads
+        .findFor(read, Dispatcher.deadline(read.timeoutMillis()))
+        .thenApply(
+            index -> {
+              replica.server().tellCommitIndex(read.asker());
+              return new PeerAnswer.Index(index);
+            });
+  }
+
+  private PeerAnswer digest(long window) {
+    OptionalLong known = replica.state().machine().digests().of(window);
+    return known.isPresent()
+        ? new PeerAnswer.Digest(known.getAsLong())
+        : new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this part of the log was not applied here");
+  }
+}

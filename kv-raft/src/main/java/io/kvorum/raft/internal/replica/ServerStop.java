@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.fsm.KvStateMachine;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.runtime.Threads;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stops the Raft server of a group, and with it the port, unless other groups use that. A failure
+ * and the owner may both ask for it, and Ratis itself stops a server whose log has failed. Whoever
+ * comes second is told by Ratis at once that it is closed, while the first is still at it; so this
+ * waits for the end.
+ */
+final class ServerStop {
+
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  private final GroupSeat seat;
+  private final KvStateMachine machine;
+  private final AtomicBoolean begun = new AtomicBoolean();
+  private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
+
+  ServerStop(GroupSeat seat, KvStateMachine machine) {
+    this.seat = seat;
+    this.machine = machine;
+  }
+
+  /**
+   * Begins it, unless it has begun. The future completes when nothing uses the stores any more, and
+   * fails when that is not certain.
+   */
+  CompletableFuture<@Nullable Void> begin() {
+    if (!begun.getAndSet(true)) {
+      Threads.start("kvorum-" + seat.server().self() + "-stop", this::stop);
+    }
+    return end;
+  }
+
+  private void stop() {
+    try {
+      RaftPort port = seat.port();
+      if (port.isShared()) {
+        port.remove(seat.server().group());
+      } else {
+        port.close();
+      }
+      while (!seat.server().hasStopped()) {
+        Threads.park(POLL_NANOS);
+      }
+      machine.close();
+      end.complete(null);
+    } catch (IOException | RuntimeException | Error e) {
+      end.completeExceptionally(e);
+    }
+  }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.service;
+
+import io.kvorum.api.KvException;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.member.Identities;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.tls.Right;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * Decides who may ask a group what. Every node may ask everything, whether or not it has a replica.
+ * Anybody else needs a right of the access rule. Without TLS nothing is checked.
+ *
+ * @param members knows the members of the group
+ * @param nodes knows those of the first group
+ */
+record Authorization(Identities members, Identities nodes) {
+
+  /** The sender as the group is to see it: trusted, if it is a node or has the right. */
+  PeerIdentity granted(PeerRequest request, PeerIdentity sender) {
+    if (!sender.isProven() || request instanceof PeerRequest.TermProbe) {
+      return sender;
+    } else if (request instanceof PeerRequest.Greeting) { // a node may join each group
+      return isNode(sender) ? new PeerIdentity(sender.hosts(), Set.of(Right.JOIN)) : sender;
+    }
+    return nodes.isMember(sender) || hasRight(request, sender) || isNode(sender)
+        ? PeerIdentity.TRUSTED
+        : sender;
+  }
+
+  /** Why the request is refused; empty if it is not. */
+  Optional<String> denial(PeerRequest request, PeerIdentity granted) {
+    return members.denial(request, granted);
+  }
+
+  /* Has the other nodes asked if it is none, because it may be a new one. */
+  private boolean isNode(PeerIdentity sender) {
+    return nodes.whyNoMember(sender).isEmpty();
+  }
+
+  private static boolean hasRight(PeerRequest request, PeerIdentity sender) {
+    if (request instanceof PeerRequest.AskMembers || request instanceof PeerRequest.AskCondition) {
+      return true; // by these a replica learns that it was removed
+    } else if (request instanceof PeerRequest.Clock || request instanceof PeerRequest.FetchBlob) {
+      return sender.may(Right.READ) || sender.may(Right.JOIN); // a newcomer catches up by them
+    } else if (request instanceof PeerRequest.AddMember add) {
+      return sender.may(Right.ADMIN) || sender.mayJoinAt(add.address());
+    } else if (request instanceof PeerRequest.RemoveMember
+        || request instanceof PeerRequest.Transfer) {
+      return sender.may(Right.ADMIN);
+    } else if (request instanceof PeerRequest.Turn
+        || request instanceof PeerRequest.StoreBlob
+        || request instanceof PeerRequest.HoldsBlobs) {
+      return sender.may(Right.WRITE);
+    } else if (request instanceof PeerRequest.Submit submit) {
+      return sender.may(Right.READ) && maySubmit(submit.command(), sender);
+    }
+    return request instanceof PeerRequest.Call call && sender.may(rightFor(call.call()));
+  }
+
+  private static Right rightFor(CallProto call) {
+    return switch (call.getKindCase()) {
+      case TIMESTAMP,
+          GET,
+          SCAN,
+          NEXT,
+          CLOSE,
+          RECORD,
+          RECORDS,
+          TIME,
+          EVENTS,
+          REPORT,
+          CHECKPOINT,
+          FILE,
+          RANGES ->
+          Right.READ;
+      case WRITE -> Right.WRITE;
+      case RELOCATE, MOVE, SPLIT, BALANCE, KIND_NOT_SET -> Right.ADMIN;
+    };
+  }
+
+  private static boolean maySubmit(ByteString command, PeerIdentity sender) {
+    try {
+      return Commands.decode(command).requests().stream()
+          .allMatch(request -> maySubmit(request, sender));
+    } catch (KvException e) {
+      return false;
+    }
+  }
+
+  /* The watermark, the routes, moves, the level and the history are for the nodes alone. */
+  private static boolean maySubmit(Request request, PeerIdentity sender) {
+    if (request instanceof Request.Once once) {
+      return sender.may(Right.WRITE) && maySubmit(once.request(), sender);
+    } else if (request instanceof Request.Clock) {
+      return true; // a read or a watch of several groups lets the time of a quiet one pass
+    }
+    return sender.may(Right.WRITE)
+        && (request instanceof Request.Write
+            || request instanceof Request.DeletePrefix
+            || request instanceof Request.OnePhase
+            || request instanceof Request.Prepare
+            || request instanceof Request.Decide
+            || request instanceof Request.Commit
+            || request instanceof Request.Abort
+            || request instanceof Request.Settled
+            || request instanceof Request.OpenSession
+            || request instanceof Request.KeepAlive
+            || request instanceof Request.CloseSession
+            || request instanceof Request.Fence
+            || request instanceof Request.Lease
+            || request instanceof Request.Upload
+            || request instanceof Request.UploadParts
+            || request instanceof Request.FinishUpload
+            || request instanceof Request.AbortUpload);
+  }
+}

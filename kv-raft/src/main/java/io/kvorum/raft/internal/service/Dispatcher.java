@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.service;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.member.Identities;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.tls.PeerIdentity;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/** Gives each request for one group to the handler of its kind. Thread-safe; never blocks. */
+public final class Dispatcher {
+
+  private static final long LONGEST_TIMEOUT_MILLIS = 3_600_000;
+
+  private final Authorization authorization;
+  private final Map<Class<?>, BiFunction<PeerRequest, PeerIdentity, CompletableFuture<PeerAnswer>>>
+      handlers = new ConcurrentHashMap<>();
+  private final Map<CallProto.KindCase, Function<CallProto, CompletableFuture<ResultProto>>> calls =
+      new ConcurrentHashMap<>();
+
+  /**
+   * Without handlers.
+   *
+   * @param members knows the members of the group
+   * @param nodes knows those of the first group
+   */
+  public Dispatcher(Identities members, Identities nodes) {
+    this.authorization = new Authorization(members, nodes);
+    on(PeerRequest.Call.class, call -> answer(call.call()));
+  }
+
+  /** Sets the handler of a request. It must not block. */
+  public <R extends PeerRequest> void on(
+      Class<R> kind, Function<R, CompletableFuture<PeerAnswer>> handler) {
+    handlers.put(kind, (request, sender) -> handler.apply(kind.cast(request)));
+  }
+
+  /** The same for one that is answered from memory. */
+  public <R extends PeerRequest> void atOnce(
+      Class<R> kind, BiFunction<R, PeerIdentity, PeerAnswer> handler) {
+    handlers.put(
+        kind,
+        (request, sender) ->
+            CompletableFuture.completedFuture(handler.apply(kind.cast(request), sender)));
+  }
+
+  /** Sets the handler of a call. It must not block. */
+  public void onCall(
+      CallProto.KindCase kind, Function<CallProto, CompletableFuture<ResultProto>> handler) {
+    calls.put(kind, handler);
+  }
+
+  /** The same for one that may block, and so runs on these threads. */
+  public void onCall(
+      CallProto.KindCase kind, Executor threads, Function<CallProto, ResultProto.Builder> handler) {
+    onCall(kind, call -> CompletableFuture.supplyAsync(() -> handler.apply(call).build(), threads));
+  }
+
+  /** See {@link io.kvorum.raft.internal.rpc.RpcServer.Handler}. */
+  public CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender) {
+    PeerIdentity granted = authorization.granted(request, sender);
+    Optional<String> denial = authorization.denial(request, granted);
+    if (denial.isPresent()) {
+      // A node may be a member in a moment, and tries again. A client's write ends at once.
+      boolean isFinal = request instanceof PeerRequest.Submit submit && submit.mayForward();
+      return CompletableFuture.completedFuture(
+          new PeerAnswer.Refused(isFinal ? Refusal.INVALID : Refusal.UNAVAILABLE, denial.get()));
+    }
+    var handler = handlers.get(request.getClass());
+    if (handler == null) {
+      throw new InvalidArgumentException("no group answers " + request.getClass().getSimpleName());
+    }
+    return handler.apply(request, granted);
+  }
+
+  private CompletableFuture<PeerAnswer> answer(CallProto call) {
+    var handler = calls.get(call.getKindCase());
+    if (handler == null) {
+      throw new InvalidArgumentException(
+          "this group answers no call of the kind " + call.getKindCase());
+    }
+    return handler.apply(call).thenApply(PeerAnswer.Result::new);
+  }
+
+  /** The deadline of a request whose sender waits so long. */
+  public static Deadline deadline(long millis) {
+    return Deadline.after(Duration.ofMillis(Math.max(1, Math.min(millis, LONGEST_TIMEOUT_MILLIS))));
+  }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.service;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.DiskError;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.backup.BackupSource;
+import io.kvorum.raft.internal.client.Relocation;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
+import io.kvorum.raft.internal.protocol.NodeProto.FileProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * Answers the calls that are about this replica, such as those of {@code kv backup}. Thread-safe.
+ */
+public final class OperatorCalls implements AutoCloseable {
+
+  private static final Duration IDLE = Duration.ofMinutes(1);
+
+  private final ReplicatedKv kv;
+  private final BackupSource backups;
+  private final Relocation relocation;
+  private final Supplier<Map<String, String>> status;
+  private final OpenForCallers copies;
+
+  /**
+   * Of one replica.
+   *
+   * @param status what is to be told of it, by name
+   */
+  public OperatorCalls(
+      ReplicatedKv kv,
+      BackupSource backups,
+      Relocation relocation,
+      Supplier<Map<String, String>> status,
+      Scheduler scheduler) {
+    this.kv = kv;
+    this.backups = backups;
+    this.relocation = relocation;
+    this.status = status;
+    this.copies = new OpenForCallers(scheduler, IDLE);
+  }
+
+  /**
+   * Adds its handlers.
+   *
+   * @param reads has the other things that callers keep open
+   * @param threads may wait for long
+   */
+  public void register(Dispatcher dispatcher, ReadCalls reads, Executor threads) {
+    dispatcher.onCall(KindCase.REPORT, threads, call -> report());
+    dispatcher.onCall(KindCase.WRITE, threads, call -> write(call.getWrite()));
+    dispatcher.onCall(KindCase.CHECKPOINT, threads, call -> checkpoint());
+    dispatcher.onCall(KindCase.FILE, threads, call -> file(call.getFile()));
+    dispatcher.onCall(KindCase.RELOCATE, threads, call -> relocate());
+    dispatcher.onCall(
+        KindCase.CLOSE,
+        threads,
+        call -> {
+          reads.close(call.getClose());
+          copies.close(call.getClose());
+          return ResultProto.newBuilder();
+        });
+  }
+
+  private ResultProto.Builder report() {
+    ResultProto.Builder report = ResultProto.newBuilder();
+    status.get().forEach((name, text) -> report.putFacts(name, text.strip().replace('\n', ' ')));
+    return report;
+  }
+
+  private ResultProto.Builder write(ByteString command) {
+    List<Request> requests = Commands.decode(command).requests();
+    if (requests.size() != 1
+        || !(requests.get(0) instanceof Request.Write write)
+        || !write.updates().isEmpty()) {
+      throw new InvalidArgumentException("the command is not one write");
+    }
+    Commit commit = kv.write(write.mutations());
+    return ResultProto.newBuilder()
+        .setTimestamp(commit.timestamp())
+        .setPosition(Protos.pair(commit.position().term(), commit.position().index()));
+  }
+
+  private ResultProto.Builder checkpoint() {
+    long handle = copies.add(() -> new HeldCopy(backups.open()));
+    byte[] manifest = copies.use(handle, HeldCopy.class, copy -> copy.source().manifest());
+    return ResultProto.newBuilder().setHandle(handle).setContent(Protos.bytes(manifest));
+  }
+
+  private ResultProto.Builder file(FileProto file) {
+    return ResultProto.newBuilder()
+        .setContent(
+            copies.use(
+                file.getHandle(),
+                HeldCopy.class,
+                copy -> copy.part(file.getPath(), file.getOffset())));
+  }
+
+  private ResultProto.Builder relocate() {
+    Relocation.Progress progress = relocation.run();
+    ResultProto.Builder result =
+        ResultProto.newBuilder()
+            .setMoved(Protos.pair(progress.values(), progress.bytes()))
+            .setMore(progress.isRunning());
+    RuntimeException problem = progress.problem();
+    return problem == null ? result : result.setText(DiskError.reason(problem));
+  }
+
+  /** Closes what callers have open. */
+  @Override
+  public void close() {
+    copies.close();
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.tool;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.RoutedRange;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.remote.CallEffect;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** The groups of running nodes as one store, as a program sees them that runs no node. */
+public final class RunningRoutes {
+
+  private static final Duration GRACE = Duration.ofSeconds(5);
+
+  private final RunningGroup nodes;
+  private final Duration timeout;
+
+  /**
+   * @param nodes the first group of the nodes
+   * @param timeout of each call
+   */
+  public RunningRoutes(RunningGroup nodes, Duration timeout) {
+    this.nodes = nodes;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Which group holds which keys.
+   *
+   * @param underWay what is being moved, as a sentence; empty if nothing is
+   */
+  public record Shown(List<RoutedRange> ranges, String underWay) {}
+
+  /** Which group holds which keys, in the order of the keys; none while no routes are defined. */
+  public Shown ranges() {
+    ResultProto told = ask(CallEffect.READS, CallProto.newBuilder().setRanges(true));
+    return new Shown(
+        told.getRangesList().stream()
+            .map(
+                range ->
+                    new RoutedRange(
+                        Protos.range(range.getKeys()),
+                        range.getGroup(),
+                        range.hasLeader() ? Optional.of(range.getLeader()) : Optional.empty()))
+            .toList(),
+        told.getText());
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#move}. */
+  public void move(KeyRange keys, String group) {
+    Object unused =
+        ask(
+            CallEffect.CHANGES,
+            CallProto.newBuilder()
+                .setMove(
+                    MoveProto.newBuilder()
+                        .setKeys(Protos.range(keys))
+                        .setGroup(group)
+                        .setTimeoutMillis(timeout.toMillis())));
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#split}. */
+  public void split(byte[] key) {
+    Object unused = ask(CallEffect.CHANGES, CallProto.newBuilder().setSplit(Protos.bytes(key)));
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#balance}. */
+  public void balance() {
+    Object unused = ask(CallEffect.CHANGES, CallProto.newBuilder().setBalance(timeout.toMillis()));
+  }
+
+  private ResultProto ask(CallEffect effect, CallProto.Builder call) {
+    Deadline deadline = Deadline.after(timeout.plus(GRACE));
+    return nodes.withOne(
+        (address, links) ->
+            Waiting.until(
+                deadline,
+                effect.result(address, links.ask(address, new PeerRequest.Call(call.build()))),
+                effect::lost));
+  }
+}

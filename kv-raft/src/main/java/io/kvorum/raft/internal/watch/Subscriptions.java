@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.watch;
+
+import io.kvorum.api.CommitEvent;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.UserThreads;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The open watches of a replica or a client, and the threads that serve them. Thread-safe. */
+public class Subscriptions {
+
+  /** How many may be open at the same time. */
+  public static final int MOST = 10_000;
+
+  private static final int FEW_THREADS = 2;
+
+  /** How many subscribers can wait or be slow before the others wait for them. */
+  private static final int MOST_HELD_UP = 1_024;
+
+  final UserThreads threads;
+  final Set<Subscription> open = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger count = new AtomicInteger();
+  private volatile @Nullable Supplier<KvException> stopped;
+
+  /** With threads named after the node; each subscriber can hold up one of them, its own. */
+  public Subscriptions(String node, Scheduler scheduler) {
+    this.threads =
+        new UserThreads("kvorum-" + node + "-watch", FEW_THREADS, MOST_HELD_UP + 1, scheduler);
+  }
+
+  /**
+   * A publisher of the commits of groups that may be several, or on other nodes.
+   *
+   * @param groups makes what tells one subscriber's watch which groups to read
+   */
+  public Flow.Publisher<CommitEvent> publisher(
+      Supplier<WatchedGroups> groups,
+      KeyRange range,
+      long afterTs,
+      @Nullable Duration progressEvery) {
+    return subscriber -> {
+      WatchedGroups watched = groups.get();
+      subscribe(
+          Objects.requireNonNull(subscriber, "subscriber"),
+          new MergedReader(watched, range, afterTs),
+          watched::whenReached,
+          new ProgressTimer(progressEvery, afterTs, Ticker.SYSTEM::nanos));
+    };
+  }
+
+  void subscribe(
+      Flow.Subscriber<? super CommitEvent> subscriber,
+      CommitReader reader,
+      LongFunction<CompletableFuture<Long>> whenReached,
+      ProgressTimer progress) {
+    Subscription subscription =
+        new Subscription(subscriber, reader, progress, whenReached, threads, this::ended);
+    open.add(subscription);
+    if (count.incrementAndGet() > MOST) {
+      subscription.end(
+          new OverloadedException(
+              MOST
+                  + " watches are open on this replica, which is the limit; cancel one, or use"
+                  + " another replica",
+              Duration.ofSeconds(1)));
+    }
+    Supplier<KvException> reason = stopped;
+    if (reason != null) {
+      subscription.end(reason.get());
+    }
+    subscription.start();
+  }
+
+  private void ended(Subscription subscription) {
+    if (open.remove(subscription)) {
+      count.decrementAndGet();
+    }
+  }
+
+  /** Whether the calling thread runs a subscriber. */
+  public boolean isOwn() {
+    return threads.isOwn();
+  }
+
+  /** How many are open. */
+  public int count() {
+    return count.get();
+  }
+
+  /** Ends those that are open, and every later one, with this error. Does not wait. */
+  public void stop(Supplier<KvException> reason) {
+    stopped = reason;
+    open.forEach(subscription -> subscription.end(reason.get()));
+  }
+
+  /**
+   * Waits until no subscriber is called any more; only after {@link #stop}.
+   *
+   * @return false if one still was when the time had passed
+   */
+  public boolean awaitEnd(long millis) throws InterruptedException {
+    threads.shutdown();
+    return threads.awaitTermination(millis, TimeUnit.MILLISECONDS);
+  }
+}
