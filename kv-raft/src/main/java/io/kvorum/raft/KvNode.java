@@ -492,6 +492,14 @@ public final class KvNode implements AutoCloseable {
     }
 
     /**
+     * Has the cluster keep so many voting replicas of each group by itself, 1 to 7. Without this
+     * setting, members change only by calls such as {@link KvNode#addMember}.
+     */
+    default Builder replicas(int count) {
+      throw new UnsupportedOperationException("this builder places no replicas");
+    }
+
+    /**
      * Founds a new group: prepares the data directory of its first replica, durably on return. Call
      * it once, for one replica, and never as a part of the start: after a lost disk it could found
      * a second group.

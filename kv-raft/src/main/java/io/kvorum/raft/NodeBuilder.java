@@ -47,6 +47,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
   static final String DEFAULT_ID = "n1";
   private static final String DEFAULT_CLUSTER = "kvorum";
   private static final long HIGHEST_MEMTABLES_TWICE = 256L << 20;
+  private static final int MOST_REPLICAS = 7;
   private static final long COMPACTION_BYTES = 256L << 20;
   private static final long LOWEST_CHECKPOINT_BYTES = 1L << 20;
   private static final Duration LOWEST_RETENTION = Duration.ofSeconds(1);
@@ -87,6 +88,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
   private boolean insecureTransport;
   private Transport transport = Transport.PLAIN;
   private List<String> join = List.of();
+  private int replicas;
   private List<String> seeds = List.of();
   private @Nullable NodeListener listener;
   private @Nullable Function<String, Optional<String>> addresses;
@@ -131,6 +133,16 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
   @Override
   public KvNode.Builder seeds(String addresses) {
     seeds = addressList(addresses);
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder replicas(int count) {
+    if (count < 1 || count > MOST_REPLICAS) {
+      throw new InvalidArgumentException(
+          "replicas is " + count + ", allowed are 1 to " + MOST_REPLICAS);
+    }
+    replicas = count;
     return this;
   }
 
@@ -415,6 +427,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
         listener,
         transport,
         addresses,
+        replicas,
         GroupProfile.first(options));
   }
 

@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param listener of the user; null: none
  * @param addresses the user's code that tells where a member is reached, by name; null when the
  *     names in the settings are enough
+ * @param replicas how many voters each group is to have; 0: the operator changes the members
  * @param profile what sets the group apart from the others of its node
  * @param route stands around the node's ways into the log, to put faults into it
  */
@@ -71,6 +72,7 @@ public record NodeSettings(
     @Nullable NodeListener listener,
     Transport transport,
     @Nullable Function<String, Optional<String>> addresses,
+    int replicas,
     GroupProfile profile) {
 
   /** The longest value that fits into a log entry, whatever the store allows. */
@@ -209,6 +211,7 @@ public record NodeSettings(
         null,
         transport,
         addresses,
+        replicas,
         GroupProfile.further(name));
   }
 
@@ -244,6 +247,7 @@ public record NodeSettings(
         listener,
         transport,
         addresses,
+        replicas,
         profile);
   }
 }
