@@ -214,7 +214,7 @@
           <executions>
             <execution>
               <id>protobuf-of-ratis</id>
-              <phase>process-sources</phase>
+              <phase>none</phase>
               <goals><goal>run</goal></goals>
               <configuration>
                 <target>

@@ -54,7 +54,12 @@
         </executions>
       </plugin>
       <plugin><groupId>org.xolstice.maven.plugins</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
-      <plugin><artifactId>maven-antrun-plugin</artifactId></plugin>
+      <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution><id>protobuf-of-ratis</id><phase>process-sources</phase></execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>
