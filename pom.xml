@@ -386,7 +386,7 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
                 <arg>-Werror</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:FutureReturnValueIgnored:ERROR -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -498,7 +498,8 @@
             <configuration>
               <doclint>all,-missing</doclint>
               <quiet>true</quiet>
-              <excludePackageNames>*.internal</excludePackageNames>
+              <!-- Only what users may call. The few other public types are tagged @hidden. -->
+              <excludePackageNames>*.internal:*.internal.*:io.kvorum.fsm.*:io.kvorum.store:io.kvorum.store.codec:io.kvorum.store.snapshot:io.kvorum.store.rocks.db</excludePackageNames>
               <!-- The build needs no network for links. -->
               <detectJavaApiLink>false</detectJavaApiLink>
               <detectLinks>false</detectLinks>

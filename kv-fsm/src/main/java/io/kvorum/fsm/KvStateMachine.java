@@ -62,6 +62,8 @@ import org.slf4j.LoggerFactory;
  * reinitializes; a thread that receives a checkpoint pauses; any thread starts transactions and
  * queries. Entries are written by a thread of this object's own, checkpoints that are due by
  * another.
+ *
+ * @hidden
  */
 public final class KvStateMachine extends BaseStateMachine {
 

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Checksums of the committed log as this replica was handed it, one for each {@value
  * #WINDOW_ENTRIES} entries, so that replicas can find out that they have applied different things.
  * Only the newest are kept, in memory. Thread-safe.
+ *
+ * @hidden
  */
 public final class LogDigests {
 

@@ -7,6 +7,8 @@ import org.apache.ratis.protocol.Message;
  * A command whose sender must know whether it went into the log. {@link KvStateMachine} tells the
  * gate at the last moment before it can have, on the leader only: under the lock of the log, right
  * before the entry is appended.
+ *
+ * @hidden
  */
 public interface ProposalGate extends Message {
 

@@ -9,6 +9,8 @@ import io.kvorum.fsm.wire.Command;
 /**
  * What a state machine tells the replica it belongs to. No method may block; one that throws out of
  * {@link #applied} stops the state machine.
+ *
+ * @hidden
  */
 public interface ReplicaListener {
 

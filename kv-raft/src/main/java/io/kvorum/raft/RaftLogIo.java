@@ -15,6 +15,8 @@ import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
  * kv.put(key, value);
  * long syncs = RaftLogIo.syncs() - before;
  * }</pre>
+ *
+ * @hidden
  */
 public final class RaftLogIo {
 

@@ -151,7 +151,11 @@ public final class TlsOptions {
     return new TlsOptions(tls, isOptional, rule.allowing(right, hosts));
   }
 
-  /** How connections are made; for Kvorum's own modules. */
+  /**
+   * How connections are made; for Kvorum's own modules.
+   *
+   * @hidden
+   */
   public Transport transport() {
     return new Transport(tls, isOptional, rule);
   }

@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 /**
  * The directory of a store: its lock, its generations, and which one is in force. The layout and
  * the rule R6 stand in the package's specification.
+ *
+ * @hidden
  */
 public final class StoreDirectory implements AutoCloseable {
 

@@ -21,6 +21,8 @@ import org.rocksdb.SstFileReader;
 /**
  * The table files of an open store: measures, compacts and verifies them. Public for the replica;
  * no part of the API. Thread-safe. The counters never block, and begin anew with each generation.
+ *
+ * @hidden
  */
 public final class StoreFiles {
 

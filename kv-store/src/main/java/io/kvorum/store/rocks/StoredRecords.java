@@ -21,6 +21,8 @@ import org.rocksdb.RocksDBException;
 /**
  * The raw records of a store that nobody has open, for a checker. It changes no byte of the store
  * and repairs nothing: it sees what an open would find, before that does anything. One thread.
+ *
+ * @hidden
  */
 public final class StoredRecords implements AutoCloseable {
 

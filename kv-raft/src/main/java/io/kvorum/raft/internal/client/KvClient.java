@@ -140,7 +140,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
         routing -> {
           Target target = routing.soleTarget(mutations);
           return target == null
-              ? transactions.transact(tx -> writeAll(tx, mutations), deadline).join()
+              ? transactions.transact(tx -> writeAll(tx, mutations), deadline).commit()
               : submit(target, mutations, deadline).await();
         });
   }
@@ -159,7 +159,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
                 return target == null
                     ? transactions
                         .transactAsync(tx -> writeAll(tx, mutations), deadline)
-                        .thenCompose(commit -> commit)
+                        .thenApply(Written::commit)
                     : submit(target, mutations, deadline).commit();
               });
         });
@@ -171,7 +171,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
   }
 
   /* The body of a transaction that only writes. Its result is complete when the transaction is. */
-  private static CompletableFuture<Commit> writeAll(Transaction tx, List<Mutation> mutations) {
+  private static Written writeAll(Transaction tx, List<Mutation> mutations) {
     for (Mutation mutation : mutations) {
       if (!(mutation instanceof Mutation.Put put)) {
         tx.delete(mutation.key());
@@ -181,9 +181,15 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
         tx.put(put.key(), put.value(), put.expireAt());
       }
     }
-    CompletableFuture<Commit> committed = new CompletableFuture<>();
-    tx.onCommit(committed::complete);
-    return committed;
+    Written written = new Written(new CompletableFuture<>());
+    tx.onCommit(written.told()::complete);
+    return written;
+  }
+
+  private record Written(CompletableFuture<Commit> told) {
+    Commit commit() {
+      return told.join();
+    }
   }
 
   // ---- updates -------------------------------------------------------------------------------

@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.legacy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.raft.internal.protocol.NodeProto.StatusProto;
-import io.kvorum.raft.internal.protocol.NodeProto.StatusProto.Type;
 import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import java.io.IOException;
@@ -42,20 +41,20 @@ final class Calls {
   private static final int NO_PROBLEM = 0;
 
   /** Each is written as its place here, from 1. */
-  private static final List<Type> PROBLEMS =
+  private static final List<StatusProto.Type> PROBLEMS =
       List.of(
-          Type.WRONG_SHARD,
-          Type.COMPACTED,
-          Type.UNAVAILABLE,
-          Type.INVALID_ARGUMENT,
-          Type.OTHER,
-          Type.STORE_FAILED,
-          Type.STORE_CORRUPT,
-          Type.OVERLOADED,
-          Type.DISK_FULL,
-          Type.UPGRADE_INCOMPLETE,
-          Type.OUTCOME_UNKNOWN,
-          Type.UNKNOWN_GROUP);
+          StatusProto.Type.WRONG_SHARD,
+          StatusProto.Type.COMPACTED,
+          StatusProto.Type.UNAVAILABLE,
+          StatusProto.Type.INVALID_ARGUMENT,
+          StatusProto.Type.OTHER,
+          StatusProto.Type.STORE_FAILED,
+          StatusProto.Type.STORE_CORRUPT,
+          StatusProto.Type.OVERLOADED,
+          StatusProto.Type.DISK_FULL,
+          StatusProto.Type.UPGRADE_INCOMPLETE,
+          StatusProto.Type.OUTCOME_UNKNOWN,
+          StatusProto.Type.UNKNOWN_GROUP);
 
   private Calls() {}
 
@@ -75,12 +74,14 @@ final class Calls {
    * @param asked the timestamp that was asked for
    */
   static ByteString problem(StatusProto status, long asked) {
-    Type type =
-        status.getCause().getType() == Type.WRONG_SHARD ? Type.WRONG_SHARD : status.getType();
-    boolean isCompacted = type == Type.COMPACTED;
+    StatusProto.Type type =
+        status.getCause().getType() == StatusProto.Type.WRONG_SHARD
+            ? StatusProto.Type.WRONG_SHARD
+            : status.getType();
+    boolean isCompacted = type == StatusProto.Type.COMPACTED;
     Parts.Writer answer =
         new Parts.Writer()
-            .kind(1 + PROBLEMS.indexOf(PROBLEMS.contains(type) ? type : Type.OTHER))
+            .kind(1 + PROBLEMS.indexOf(PROBLEMS.contains(type) ? type : StatusProto.Type.OTHER))
             .number(isCompacted ? asked : TimeUnit.NANOSECONDS.toMillis(status.getNumber()))
             .number(isCompacted ? status.getNumber() : 0)
             .bytes(status.getMessage().getBytes(UTF_8));
@@ -94,18 +95,22 @@ final class Calls {
     if (code == NO_PROBLEM) {
       return Optional.empty();
     }
-    Type type = code < 0 || code > PROBLEMS.size() ? Type.OTHER : PROBLEMS.get(code - 1);
+    StatusProto.Type type =
+        code < 0 || code > PROBLEMS.size() ? StatusProto.Type.OTHER : PROBLEMS.get(code - 1);
     long first = answer.number();
     long second = answer.number();
     StatusProto.Builder status =
         StatusProto.newBuilder()
             .setType(type)
-            .setNumber(type == Type.COMPACTED ? second : TimeUnit.MILLISECONDS.toNanos(first))
+            .setNumber(
+                type == StatusProto.Type.COMPACTED ? second : TimeUnit.MILLISECONDS.toNanos(first))
             .setMessage(Parts.text(answer));
     while (!answer.isAtEnd()) {
       status.addNames(Parts.text(answer));
     }
     return Optional.of(
-        type == Type.WRONG_SHARD ? Status.of(WrongShardException.forCaller()) : status.build());
+        type == StatusProto.Type.WRONG_SHARD
+            ? Status.of(WrongShardException.forCaller())
+            : status.build());
   }
 }

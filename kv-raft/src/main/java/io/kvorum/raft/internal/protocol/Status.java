@@ -30,7 +30,6 @@ import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.internal.protocol.NodeProto.PairProto;
 import io.kvorum.raft.internal.protocol.NodeProto.StatusProto;
-import io.kvorum.raft.internal.protocol.NodeProto.StatusProto.Type;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.time.Duration;
 import java.util.Map;
@@ -44,33 +43,33 @@ public final class Status {
   private static final Duration AFTER_OVERLOAD = Duration.ofMillis(10);
   private static final Duration AFTER_FULL_DISK = Duration.ofMillis(500);
 
-  private static final Map<Class<?>, Type> TYPES =
+  private static final Map<Class<?>, StatusProto.Type> TYPES =
       Map.ofEntries(
-          Map.entry(InvalidArgumentException.class, Type.INVALID_ARGUMENT),
-          Map.entry(NotLeaderHereException.class, Type.NOT_LEADER),
-          Map.entry(NotConfirmedException.class, Type.NOT_CONFIRMED),
-          Map.entry(WrongShardException.class, Type.WRONG_SHARD),
-          Map.entry(UnavailableException.class, Type.UNAVAILABLE),
-          Map.entry(LockBusyException.class, Type.LOCK_BUSY),
-          Map.entry(OverloadedException.class, Type.OVERLOADED),
-          Map.entry(DiskFullException.class, Type.DISK_FULL),
-          Map.entry(UpgradeIncompleteException.class, Type.UPGRADE_INCOMPLETE),
-          Map.entry(OutcomeUnknownException.class, Type.OUTCOME_UNKNOWN),
-          Map.entry(StoreFailedException.class, Type.STORE_FAILED),
-          Map.entry(StoreCorruptException.class, Type.STORE_CORRUPT),
-          Map.entry(StoreLockedException.class, Type.STORE_LOCKED),
-          Map.entry(ReadTimestampCompactedException.class, Type.COMPACTED),
-          Map.entry(WriteConflictException.class, Type.WRITE_CONFLICT),
-          Map.entry(KeyLockedException.class, Type.KEY_LOCKED),
-          Map.entry(LockLostException.class, Type.LOCK_LOST),
-          Map.entry(LargeValueException.class, Type.LARGE_VALUE),
-          Map.entry(CodecException.class, Type.CODEC),
-          Map.entry(UnknownGroupException.class, Type.UNKNOWN_GROUP),
-          Map.entry(GroupExistsException.class, Type.GROUP_EXISTS),
-          Map.entry(AddressInUseException.class, Type.ADDRESS_IN_USE),
-          Map.entry(CancelledException.class, Type.CANCELLED),
-          Map.entry(SnapshotFormatException.class, Type.SNAPSHOT_FORMAT),
-          Map.entry(KvException.class, Type.OTHER));
+          Map.entry(InvalidArgumentException.class, StatusProto.Type.INVALID_ARGUMENT),
+          Map.entry(NotLeaderHereException.class, StatusProto.Type.NOT_LEADER),
+          Map.entry(NotConfirmedException.class, StatusProto.Type.NOT_CONFIRMED),
+          Map.entry(WrongShardException.class, StatusProto.Type.WRONG_SHARD),
+          Map.entry(UnavailableException.class, StatusProto.Type.UNAVAILABLE),
+          Map.entry(LockBusyException.class, StatusProto.Type.LOCK_BUSY),
+          Map.entry(OverloadedException.class, StatusProto.Type.OVERLOADED),
+          Map.entry(DiskFullException.class, StatusProto.Type.DISK_FULL),
+          Map.entry(UpgradeIncompleteException.class, StatusProto.Type.UPGRADE_INCOMPLETE),
+          Map.entry(OutcomeUnknownException.class, StatusProto.Type.OUTCOME_UNKNOWN),
+          Map.entry(StoreFailedException.class, StatusProto.Type.STORE_FAILED),
+          Map.entry(StoreCorruptException.class, StatusProto.Type.STORE_CORRUPT),
+          Map.entry(StoreLockedException.class, StatusProto.Type.STORE_LOCKED),
+          Map.entry(ReadTimestampCompactedException.class, StatusProto.Type.COMPACTED),
+          Map.entry(WriteConflictException.class, StatusProto.Type.WRITE_CONFLICT),
+          Map.entry(KeyLockedException.class, StatusProto.Type.KEY_LOCKED),
+          Map.entry(LockLostException.class, StatusProto.Type.LOCK_LOST),
+          Map.entry(LargeValueException.class, StatusProto.Type.LARGE_VALUE),
+          Map.entry(CodecException.class, StatusProto.Type.CODEC),
+          Map.entry(UnknownGroupException.class, StatusProto.Type.UNKNOWN_GROUP),
+          Map.entry(GroupExistsException.class, StatusProto.Type.GROUP_EXISTS),
+          Map.entry(AddressInUseException.class, StatusProto.Type.ADDRESS_IN_USE),
+          Map.entry(CancelledException.class, StatusProto.Type.CANCELLED),
+          Map.entry(SnapshotFormatException.class, StatusProto.Type.SNAPSHOT_FORMAT),
+          Map.entry(KvException.class, StatusProto.Type.OTHER));
 
   private Status() {}
 
@@ -81,7 +80,7 @@ public final class Status {
 
   private static StatusProto of(Throwable error, int causes) {
     StatusProto.Builder status = StatusProto.newBuilder();
-    Type type = typeOf(error);
+    StatusProto.Type type = typeOf(error);
     if (type == null) {
       return status.setMessage("the call failed: " + error).build();
     }
@@ -113,7 +112,7 @@ public final class Status {
     return status.build();
   }
 
-  private static @Nullable Type typeOf(Throwable error) {
+  private static StatusProto.@Nullable Type typeOf(Throwable error) {
     for (Class<?> type = error.getClass(); type != null; type = type.getSuperclass()) {
       if (TYPES.containsKey(type)) {
         return TYPES.get(type);
@@ -126,13 +125,15 @@ public final class Status {
   static StatusProto of(Refusal refusal, String why) {
     StatusProto.Builder status = StatusProto.newBuilder().setMessage(why);
     return (switch (refusal) {
-          case NOT_LEADER -> status.setType(Type.NOT_LEADER);
-          case OVERLOADED -> status.setType(Type.OVERLOADED).setNumber(AFTER_OVERLOAD.toNanos());
-          case UNAVAILABLE -> status.setType(Type.UNAVAILABLE);
-          case OUTCOME_UNKNOWN -> status.setType(Type.OUTCOME_UNKNOWN);
-          case INVALID -> status.setType(Type.INVALID_ARGUMENT);
-          case STOPPED -> status.setType(Type.STORE_FAILED);
-          case DISK_FULL -> status.setType(Type.DISK_FULL).setNumber(AFTER_FULL_DISK.toNanos());
+          case NOT_LEADER -> status.setType(StatusProto.Type.NOT_LEADER);
+          case OVERLOADED ->
+              status.setType(StatusProto.Type.OVERLOADED).setNumber(AFTER_OVERLOAD.toNanos());
+          case UNAVAILABLE -> status.setType(StatusProto.Type.UNAVAILABLE);
+          case OUTCOME_UNKNOWN -> status.setType(StatusProto.Type.OUTCOME_UNKNOWN);
+          case INVALID -> status.setType(StatusProto.Type.INVALID_ARGUMENT);
+          case STOPPED -> status.setType(StatusProto.Type.STORE_FAILED);
+          case DISK_FULL ->
+              status.setType(StatusProto.Type.DISK_FULL).setNumber(AFTER_FULL_DISK.toNanos());
         })
         .build();
   }
@@ -207,7 +208,7 @@ public final class Status {
   public static boolean isOfReplica(StatusProto status) {
     return switch (status.getType()) {
       case OTHER, UNRECOGNIZED, NOT_LEADER, NOT_CONFIRMED, STORE_FAILED, STORE_CORRUPT -> true;
-      case UNAVAILABLE -> status.getCause().getType() != Type.WRONG_SHARD;
+      case UNAVAILABLE -> status.getCause().getType() != StatusProto.Type.WRONG_SHARD;
       default -> false;
     };
   }

@@ -2,19 +2,15 @@
 package io.kvorum.raft.internal.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.NotConfirmedException;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.rules.ShortTimeout;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -65,29 +61,32 @@ class ReadIndexSearchTest {
     }
   }
 
-  @Property(tries = 5)
+  @Property(tries = 20)
   void withoutALeaderThereIsOneAttemptAtATime(@ForAll @Size(min = 1, max = 4) List<End> ends) {
-    ShortTimeout.untilEnough(timeout -> searches(ends, timeout));
-  }
-
-  /* False if the time was over before an attempt had ended. */
-  private static boolean searches(List<End> ends, Duration timeout) {
-    try (Scheduler scheduler = new Scheduler("test")) {
+    ManualClock clock = new ManualClock();
+    try (Scheduler scheduler = clock.scheduler()) {
       Leaderless nobody = new Leaderless(scheduler, ends);
       AtomicInteger settled = new AtomicInteger();
       ReadIndexSearch search =
           new ReadIndexSearch(
-              nobody, scheduler, Deadline.after(timeout), s -> settled.getAndIncrement());
+              nobody,
+              scheduler,
+              scheduler.deadline(Duration.ofSeconds(10)),
+              s -> settled.getAndIncrement());
       search.start();
-      Throwable thrown = catchThrowable(() -> search.result().get(30, TimeUnit.SECONDS));
-      assertThat(thrown)
-          .isInstanceOf(ExecutionException.class)
-          .hasCauseInstanceOf(UnavailableException.class);
-      assertThat(nobody.most).hasValueLessThanOrEqualTo(1);
-      // The pauses between them are 5, 10, 20, 40, 80 and 100 ms at the least.
-      assertThat(nobody.asked.get()).isLessThanOrEqualTo(5 + (int) timeout.toMillis() / 100);
-      await().until(() -> settled.get() == 1);
-      return String.valueOf(thrown).contains("no leader is known; no leader confirmed the read");
+
+      clock.advance(Duration.ofMillis(9_999));
+      assertThat(search.result()).isNotDone();
+      clock.advance(Duration.ofMillis(1));
+
+      assertThat(search.result()).isDone();
+      assertThatThrownBy(search.result()::join)
+          .hasCauseInstanceOf(UnavailableException.class)
+          .hasMessageContaining("no leader is known; no leader confirmed the read");
+      assertThat(nobody.most).hasValue(1);
+      // After the first five, a backoff is 50 to 100 ms.
+      assertThat(nobody.asked.get()).isBetween(100, 206);
+      assertThat(settled).hasValue(1);
     }
   }
 }

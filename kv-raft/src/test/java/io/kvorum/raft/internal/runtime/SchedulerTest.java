@@ -2,39 +2,98 @@
 package io.kvorum.raft.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 class SchedulerTest {
 
-  @Test
-  void aTaskThatThrowsIsLoggedOnceAndRunAgain() throws InterruptedException {
-    var log = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(TaskFailures.class);
-    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+  private final ch.qos.logback.classic.Logger log =
+      (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(TaskFailures.class);
+  private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = new Scheduler("throwing", clock, clock);
+
+  @BeforeEach
+  void listen() {
     lines.start();
     log.addAppender(lines);
-    CountDownLatch runs = new CountDownLatch(3);
-    try (Scheduler scheduler = new Scheduler("throwing")) {
-      scheduler.every(
-          1_000_000,
-          () -> {
-            runs.countDown();
-            throw new IllegalStateException("as the test wants");
-          });
-      assertThat(runs.await(30, TimeUnit.SECONDS)).isTrue();
-      Awaitility.await().atMost(30, TimeUnit.SECONDS).until(() -> !lines.list.isEmpty());
-    } finally {
-      log.detachAppender(lines);
+  }
+
+  @AfterEach
+  void stop() {
+    log.detachAppender(lines);
+  }
+
+  private long reportsOf(String owner) {
+    synchronized (lines) {
+      return lines.list.stream()
+          .filter(
+              line -> line.getFormattedMessage().equals(owner + ": a background task has failed"))
+          .count();
     }
-    assertThat(List.copyOf(lines.list))
-        .extracting(ILoggingEvent::getFormattedMessage)
-        .containsOnlyOnce("throwing: a background task has failed");
+  }
+
+  private static void fail() {
+    throw new IllegalStateException("as the test wants");
+  }
+
+  @Test
+  void aTaskThatThrowsIsLoggedOnceAMinuteAndRunAgain() {
+    AtomicInteger runs = new AtomicInteger();
+    scheduler.every(
+        Duration.ofSeconds(1).toNanos(),
+        () -> {
+          runs.incrementAndGet();
+          fail();
+        });
+
+    clock.advance(Duration.ofSeconds(60));
+    assertThat(runs).hasValue(60);
+    assertThat(reportsOf("throwing")).isOne();
+
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(reportsOf("throwing")).isEqualTo(2);
+  }
+
+  @Test
+  void workThatNobodyWaitsForIsLoggedWhenItFails() {
+    scheduler.watch(CompletableFuture.runAsync(SchedulerTest::fail, Runnable::run));
+
+    assertThat(reportsOf("throwing")).isOne();
+  }
+
+  @Test
+  void aThreadAndAPoolLogTheirFailedTasks() {
+    Threads.start("a-thread", SchedulerTest::fail);
+    ExecutorService pool = Threads.pool("a-pool", 1);
+    pool.execute(SchedulerTest::fail);
+    pool.shutdown();
+
+    await().until(() -> reportsOf("a-thread") == 1 && reportsOf("a-pool") == 1);
+  }
+
+  @Test
+  void aShareEndsAlone() {
+    List<String> ran = new ArrayList<>();
+    Scheduler share = scheduler.share();
+    share.later(1, () -> ran.add("share"));
+    scheduler.later(1, () -> ran.add("whole"));
+
+    share.close();
+    clock.advance(Duration.ofMillis(1));
+
+    assertThat(ran).containsExactly("whole");
   }
 }

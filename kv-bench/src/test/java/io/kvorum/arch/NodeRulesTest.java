@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.arch;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.lang.ArchRule;
+import io.kvorum.api.ReplicatedKv;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** One runtime, one client and one protocol in kv-raft, and its API apart from the rest. */
+final class NodeRulesTest {
+
+  private static final String INTERNAL = "io.kvorum.raft.internal.";
+  private static final JavaClasses RAFT =
+      new ClassFileImporter()
+          .withImportOption(new DoNotIncludeTests())
+          .importPackages("io.kvorum.raft");
+
+  private static final Pattern OF_THE_RUNTIME =
+      Pattern.compile(
+          String.join(
+              "|",
+              "Thread\\.(<init>|sleep)",
+              "(Timer|ForkJoinPool|\\w*ThreadPoolExecutor)\\.<init>",
+              "Executors\\.\\w+",
+              "CompletableFuture\\.delayedExecutor",
+              "TimeUnit\\.sleep",
+              "LockSupport\\.park\\w*",
+              "System\\.(nanoTime|currentTimeMillis)",
+              "(Instant|\\w+DateTime|LocalDate)\\.now",
+              "Clock\\.system\\w*"));
+
+  private static final ArchRule ONE_RUNTIME =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(INTERNAL + "runtime")
+          .should()
+          .accessTargetWhere(
+              describe("starts a thread, sleeps or reads the time", NodeRulesTest::isOfTheRuntime));
+
+  private static boolean isOfTheRuntime(JavaAccess<?> access) {
+    JavaClass owner = access.getTargetOwner();
+    return owner.getPackageName().startsWith("java.")
+        && OF_THE_RUNTIME.matcher(owner.getSimpleName() + "." + access.getName()).matches();
+  }
+
+  @Test
+  void onlyTheRuntimeStartsThreadsSleepsOrReadsTheTime() {
+    ONE_RUNTIME.check(RAFT);
+  }
+
+  private static final class Planted {
+    final LongSupplier clock = System::nanoTime;
+
+    @Override
+    public String toString() {
+      return new Thread().getName() + clock.getAsLong();
+    }
+  }
+
+  @Test
+  void thatRuleFindsAThreadAndAReferenceToTheClock() {
+    assertThat(
+            ONE_RUNTIME
+                .evaluate(new ClassFileImporter().importClasses(Planted.class))
+                .getFailureReport()
+                .getDetails())
+        .hasSize(2);
+  }
+
+  @Test
+  void thereIsOneClient() {
+    classes()
+        .that()
+        .implement(ReplicatedKv.class)
+        .should()
+        .haveFullyQualifiedName(INTERNAL + "client.KvClient")
+        .check(RAFT);
+  }
+
+  @Test
+  void theRemoteSideNeedsNoStoreAndNoReplica() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(
+            INTERNAL + "client", INTERNAL + "remote", INTERNAL + "tool", INTERNAL + "protocol")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.kvorum.store.rocks..", INTERNAL + "replica")
+        .check(RAFT);
+  }
+
+  @Test
+  void onlyTheTransportKnowsTheReleasedGrammars() {
+    classes()
+        .that()
+        .resideInAPackage(INTERNAL + "legacy")
+        .should()
+        .onlyHaveDependentClassesThat()
+        .resideInAnyPackage(INTERNAL + "legacy", INTERNAL + "rpc")
+        .check(RAFT);
+  }
+
+  @Test
+  void allThatUsersMayNotCallIsInternal() {
+    classes()
+        .that()
+        .resideOutsideOfPackage(INTERNAL + ".")
+        .should()
+        .resideInAnyPackage("io.kvorum.raft", "io.kvorum.raft.observe", "io.kvorum.raft.backup")
+        .check(RAFT);
+  }
+
+  @Test
+  void theSignaturesForUsersNameNothingInternal() {
+    List<String> leaks =
+        RAFT.stream()
+            .filter(type -> !isInternal(type) && isPublic(type))
+            .flatMap(type -> type.getCodeUnits().stream())
+            .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
+            .filter(
+                member ->
+                    member.getAllInvolvedRawTypes().stream().anyMatch(NodeRulesTest::isInternal))
+            .map(JavaCodeUnit::getFullName)
+            .toList();
+
+    // Released, and left out of the Javadoc.
+    assertThat(leaks).containsExactly("io.kvorum.raft.TlsOptions.transport()");
+  }
+
+  private static boolean isInternal(JavaClass type) {
+    return type.getName().contains(".internal.") || type.getName().startsWith("io.kvorum.fsm.");
+  }
+
+  private static boolean isPublic(JavaClass type) {
+    return type.getModifiers().contains(JavaModifier.PUBLIC)
+        && type.getEnclosingClass().map(NodeRulesTest::isPublic).orElse(true);
+  }
+}
