@@ -168,7 +168,7 @@ final class Failover {
           links.apply(member, new PeerRequest.Call(call.apply(Math.max(1, millis - millis / 8))));
       Future<?> timeout =
           scheduler.after(
-              TimeUnit.MILLISECONDS.toNanos(millis),
+              Math.min(TimeUnit.MILLISECONDS.toNanos(millis), deadline.remainingNanos()),
               () -> answer.completeExceptionally(new TimeoutException()));
       scheduler.watch(
           answer.handle(
