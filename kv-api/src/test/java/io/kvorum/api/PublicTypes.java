@@ -102,6 +102,8 @@ final class PublicTypes {
       return "7-1";
     } else if (type == Duration.class) {
       return Duration.ofSeconds(1);
+    } else if (type == RuntimeException.class) {
+      return new RuntimeException("a cause");
     } else if (type == List.class) {
       return List.of();
     } else if (type == Optional.class) {

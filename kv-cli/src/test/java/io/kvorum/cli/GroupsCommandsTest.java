@@ -4,6 +4,9 @@ package io.kvorum.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
@@ -89,6 +92,35 @@ final class GroupsCommandsTest {
     try (KvNode node = KvNode.builder().dataDir(folder.resolve("n1")).peer("n1", address).start()) {
       assertThat(node.groups().get("a").kv().get("k".getBytes(UTF_8)))
           .isEqualTo("later".getBytes(UTF_8));
+    }
+  }
+
+  @Test
+  void the_sharded_store_is_written_exported_and_imported() throws IOException {
+    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    KvNode.Builder builder = KvNode.builder().dataDir(folder.resolve("n1")).peer("n1", address);
+    builder.init();
+    try (KvNode node = builder.start()) {
+      assertThat(Run.of("scan", "--at", address, "--sharded").err())
+          .contains("no routes are defined");
+      for (String group : List.of("a", "b")) {
+        var unused = node.groups().add(group, "n1=" + address).awaitLeader(Duration.ofSeconds(20));
+      }
+      node.groups().route(Routes.all("a").from("m".getBytes(UTF_8), "b"));
+      ReplicatedKv sharded = node.groups().sharded();
+      var unused = sharded.put("d".getBytes(UTF_8), "of a".getBytes(UTF_8));
+      assertThat(Run.of("put", "x", "of b", "--at", address, "--sharded").err()).isEmpty();
+      assertThat(Run.of("get", "x", "--at", address, "--group", "b").out()).contains("of b");
+      List<KeyValue> before = sharded.scan(KeyRange.all(), 9);
+      String file = folder.resolve("all.jsonl").toString();
+
+      assertThat(Run.of("export", file, "--at", address, "--sharded").code()).isEqualTo(DONE);
+      var unusedToo = sharded.deletePrefix(new byte[0]);
+      assertThat(Run.of("import", file, "--at", address, "--sharded").code()).isEqualTo(DONE);
+
+      assertThat(sharded.scan(KeyRange.all(), 9)).hasSize(2).isEqualTo(before);
+      assertThat(Run.of("get", "x", "--at", address, "--sharded", "--group", "a").code())
+          .isEqualTo(BAD_INPUT);
     }
   }
 
