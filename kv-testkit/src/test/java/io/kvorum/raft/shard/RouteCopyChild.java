@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.MvccStore;
