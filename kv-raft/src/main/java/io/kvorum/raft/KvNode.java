@@ -33,6 +33,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -447,6 +448,14 @@ public final class KvNode implements AutoCloseable {
       group.close();
       closed.complete(null);
     } catch (Throwable e) {
+      // The stores may have to stay open. The threads of the node end all the same.
+      Opened threads = new Opened();
+      for (AutoCloseable each :
+          List.<AutoCloseable>of(
+              this::finishCallbacks, host.answerers()::shutdownNow, host.keeper())) {
+        AutoCloseable unused = threads.add(each);
+      }
+      threads.undo(e);
       closed.completeExceptionally(e);
     }
   }

@@ -28,6 +28,7 @@ public final class RunningMember implements KeySpace {
   private final RemoteReplica replica;
   private final Function<RemoteCluster, ReplicatedKv> store;
   private final int maxValueBytes;
+  private final boolean isOfOldRelease; // 0.2, whose followers pass on no write of a session
   private @Nullable ReplicatedKv kv; // guarded by this
 
   private RunningMember(
@@ -40,6 +41,8 @@ public final class RunningMember implements KeySpace {
     this.maxValueBytes = cluster.maxValueBytes(isFirst);
     try {
       this.replica = cluster.replica(group);
+      boolean isSharded = group == null && !isFirst;
+      this.isOfOldRelease = !isSharded && !replica.status().containsKey("clock");
     } catch (RuntimeException | Error e) {
       cluster.close();
       throw e;
@@ -105,7 +108,7 @@ public final class RunningMember implements KeySpace {
   @Override
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
     return CompletableFuture.completedFuture(mutations)
-        .thenCompose(given -> kv().writeAsync(given));
+        .thenCompose(given -> isOfOldRelease ? replica.write(given) : kv().writeAsync(given));
   }
 
   /** The longest value that the member takes; the most that any takes if it does not tell. */

@@ -58,7 +58,10 @@ public final class LegacyClient {
       Addressed addressed, Function<ByteString, CompletableFuture<ByteString>> send) {
     LegacyClient client = new LegacyClient(addressed.group(), send);
     PeerRequest request = addressed.request();
-    if (request instanceof PeerRequest.Call call) {
+    if (addressed.history()
+        != null) { // histories came with 0.3, so this node is of another cluster
+      return tooOld();
+    } else if (request instanceof PeerRequest.Call call) {
       return client.call(call.call());
     }
     return PeerGrammar.knows(request)
@@ -125,7 +128,12 @@ public final class LegacyClient {
               (in, out) -> {});
       case SPLIT -> ask(begin(Calls.SPLIT).bytes(call.getSplit().toByteArray()), (in, out) -> {});
       case BALANCE -> ask(begin(Calls.BALANCE).number(call.getBalance()), (in, out) -> {});
-      case EVENTS, WRITE, KIND_NOT_SET -> tooOld();
+      case WRITE ->
+          ask(
+              begin(Calls.WRITE).bytes(call.getWrite().toByteArray()),
+              (in, out) ->
+                  out.setTimestamp(in.number()).setPosition(Protos.pair(in.number(), in.number())));
+      case EVENTS, KIND_NOT_SET -> tooOld();
     };
   }
 
@@ -148,7 +156,8 @@ public final class LegacyClient {
         answer -> {
           Optional<ByteString> result = PeerGrammar.resultOf(answer);
           if (result.isEmpty()) {
-            return refusal(PeerGrammar.decodeAnswer(answer));
+            PeerAnswer refused = PeerGrammar.decodeAnswer(answer);
+            return kind == Calls.WRITE ? refused : refusal(refused);
           }
           Parts.Reader in = new Parts.Reader(result.get());
           Optional<StatusProto> problem =

@@ -39,7 +39,8 @@ final class LeaderCache {
   private final Scheduler scheduler;
   private final AtomicBoolean polling = new AtomicBoolean();
   private final AtomicInteger next = new AtomicInteger();
-  private volatile @Nullable String contact;
+  private final @Nullable String contact;
+  private volatile boolean isContactDoubted;
   private volatile Known known;
 
   /**
@@ -47,7 +48,7 @@ final class LeaderCache {
    *
    * @param links ask a replica of the group
    * @param nodes all that may have one
-   * @param contact stands in for the leader until it is doubted; may be null
+   * @param contact stands in for the leader, unless it has failed later than that one; may be null
    */
   LeaderCache(
       BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
@@ -64,8 +65,8 @@ final class LeaderCache {
 
   /** The contact or the leader, if one is known. */
   Optional<String> leader() {
-    String first = contact;
-    return Optional.ofNullable(first == null ? fresh().leader() : first);
+    String leader = contact == null || isContactDoubted ? fresh().leader() : null;
+    return Optional.ofNullable(leader == null ? contact : leader);
   }
 
   boolean isContact(String member) {
@@ -114,9 +115,8 @@ final class LeaderCache {
   /** That one has not answered as it should. */
   void doubt(String member) {
     synchronized (this) {
-      if (isContact(member)) {
-        contact = null;
-      } else if (member.equals(known.leader())) {
+      isContactDoubted = isContact(member);
+      if (member.equals(known.leader())) {
         known = new Known(known.members(), known.voters(), null, known.at());
       }
     }

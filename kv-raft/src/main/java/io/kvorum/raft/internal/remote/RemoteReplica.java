@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
@@ -15,6 +19,7 @@ import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -57,6 +62,22 @@ public final class RemoteReplica {
     try (CheckpointExport.Source copy = checkpoint()) {
       return Backups.write(copy, folder, () -> false);
     }
+  }
+
+  /**
+   * Has the replica write for the caller, without a session. Only so does a follower of release 0.2
+   * take the write of a client. If the answer is lost, the outcome is unknown.
+   */
+  public CompletableFuture<Commit> write(List<Mutation> mutations) {
+    CallProto write = CallProto.newBuilder().setWrite(Commands.write(mutations)).build();
+    return CallEffect.CHANGES
+        .result(member, links.ask(member, new PeerRequest.Call(write)))
+        .thenApply(
+            done ->
+                new Commit(
+                    done.getTimestamp(),
+                    new LogPosition(
+                        done.getPosition().getFirst(), done.getPosition().getSecond())));
   }
 
   /** A new checkpoint of the replica. */

@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.Right;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -87,8 +88,9 @@ record Authorization(Identities members, Identities nodes) {
 
   private static boolean maySubmit(ByteString command, PeerIdentity sender) {
     try {
-      return Commands.decode(command).requests().stream()
-          .allMatch(request -> maySubmit(request, sender));
+      List<Request> requests = Commands.decode(command).requests();
+      return (requests.size() == 1 || sender.may(Right.WRITE))
+          && requests.stream().allMatch(request -> maySubmit(request, sender));
     } catch (KvException e) {
       return false;
     }

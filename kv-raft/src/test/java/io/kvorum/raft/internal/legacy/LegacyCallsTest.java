@@ -211,6 +211,19 @@ class LegacyCallsTest {
   }
 
   @Test
+  void aWriteReachesAnOldNodeButNothingOfAHistoryDoes() {
+    ResultProto written =
+        newCall(
+            null, call().setWrite(Commands.write(List.of(Mutation.put(bytes("w"), bytes("1"))))));
+    assertThat(node.kv().get(bytes("w"), ReadOptions.at(written.getTimestamp())))
+        .isEqualTo(bytes("1"));
+
+    Addressed ofAHistory = new Addressed(new UUID(1, 2), null, new PeerRequest.AskMembers());
+    assertThat(LegacyClient.ask(ofAHistory, LegacyCallsTest::send).join())
+        .isInstanceOf(PeerAnswer.Refused.class);
+  }
+
+  @Test
   void theProblemsOfVersion1KeepTheirTypesAndFields() throws IOException {
     for (RuntimeException sent :
         List.of(
