@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import io.kvorum.bench.delay.DelayProgram;
+import io.kvorum.bench.delay.DelayedHosts;
+import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
@@ -25,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,7 +43,7 @@ import picocli.CommandLine.Spec;
     name = "compare",
     mixinStandardHelpOptions = true,
     description = {
-      "Measures Kvorum and its peers in one run, in turns: three replicas each on loopback, each in"
+      "Measures Kvorum and its peers in one run, in turns: three replicas each, each in"
           + " a process of its own, the log fsynced. A system that cannot run here is skipped, with"
           + " a line that says why. Prints a table of medians and ratios, and what an operation"
           + " costs the leader and a follower; leaves compare.json, report.html and the replicas'"
@@ -48,6 +52,7 @@ import picocli.CommandLine.Spec;
 public final class CompareCommand implements Callable<Integer> {
 
   private static final int REPLICAS = 3;
+  private static final double MAX_DELAY_MILLIS = 100;
   private static final String HEAP = "-Xmx1g";
 
   /** A compiler that has ended tells its time no more. */
@@ -78,6 +83,31 @@ public final class CompareCommand implements Callable<Integer> {
   private int mebibytes;
 
   @Option(
+      names = "--round-trip",
+      paramLabel = "MS",
+      description =
+          "Added to each round trip between replicas. Needs Linux, a C compiler and root. Default: 0.")
+  private @Nullable Double roundTripMillis;
+
+  @Option(
+      names = "--fsync",
+      paramLabel = "MS",
+      description = "Added to each fsync of a replica. Needs Linux and a C compiler. Default: 0.")
+  private @Nullable Double fsyncMillis;
+
+  @Option(
+      names = "--standard",
+      description = "The standard case: --round-trip and --fsync default to 2.")
+  private boolean standard;
+
+  @Option(
+      names = "--spread",
+      description =
+          "Deal the callers, or the rate, out to all replicas, as a load balancer does. Default: all"
+              + " are at the leader.")
+  private boolean spread;
+
+  @Option(
       names = "--out",
       paramLabel = "DIR",
       description = "Folder for the results. Default: bench-out/compare-<time> here.")
@@ -101,11 +131,16 @@ public final class CompareCommand implements Callable<Integer> {
   public Integer call() {
     options.check();
     options.check(mebibytes >= 0, "--memory is " + mebibytes + ", it cannot be below 0");
-    Path results = resultsFolder();
-    Path folder = options.newFolder("compare");
-    try {
+    Delays delays = delays();
+    try (DelayProgram program = new DelayProgram()) {
+      Optional<String> unavailable = program.unavailable(delays);
+      if (unavailable.isPresent()) {
+        throw new BenchmarkFailedException(unavailable.get(), null);
+      }
+      Path results = resultsFolder();
+      Path folder = options.newFolder("compare");
       try {
-        report(measure(folder, results), results);
+        report(measure(program, folder, results), results);
         return 0;
       } finally {
         Folders.delete(folder);
@@ -118,14 +153,31 @@ public final class CompareCommand implements Callable<Integer> {
     }
   }
 
-  private CompareReport measure(Path folder, Path results)
+  /** The delays that the options ask for. */
+  Delays delays() {
+    Delays defaults = standard ? Delays.STANDARD : Delays.NONE;
+    return new Delays(
+        delay("--round-trip", roundTripMillis, defaults.roundTripMillis()),
+        delay("--fsync", fsyncMillis, defaults.fsyncMillis()));
+  }
+
+  private double delay(String option, @Nullable Double given, double otherwise) {
+    double millis = given == null ? otherwise : given;
+    // Written so that NaN is refused.
+    options.check(
+        millis >= 0 && millis <= MAX_DELAY_MILLIS,
+        option + " is " + millis + ", allowed are 0 to 100");
+    return millis;
+  }
+
+  private CompareReport measure(DelayProgram program, Path folder, Path results)
       throws IOException, InterruptedException {
     Machine machine = Machine.here(FsyncProbe.medianMicros(folder));
     List<String> notes = new ArrayList<>();
     Map<String, RunningSystem> systems = new LinkedHashMap<>();
     try {
       for (PeerSystem system : wanted.stream().distinct().toList()) {
-        start(system, folder, results, systems, notes);
+        start(system, program, folder, results, systems, notes);
       }
       if (systems.isEmpty()) {
         throw new BenchmarkFailedException("no system could be started", null);
@@ -144,6 +196,8 @@ public final class CompareCommand implements Callable<Integer> {
           options.seconds(),
           options.warmup(),
           HEAP,
+          delays(),
+          spread,
           options.cases(),
           device.source(),
           run.results(),
@@ -155,6 +209,7 @@ public final class CompareCommand implements Callable<Integer> {
 
   private void start(
       PeerSystem system,
+      DelayProgram program,
       Path folder,
       Path results,
       Map<String, RunningSystem> systems,
@@ -167,6 +222,7 @@ public final class CompareCommand implements Callable<Integer> {
       Path own = Files.createDirectory(folder.resolve(system.toString()));
       int replicas = system.isReplicated() ? REPLICAS : 1;
       List<Integer> ports = FreePorts.choose(2 * replicas);
+      DelayedHosts hosts = DelayedHosts.create(program, delays(), replicas);
       List<PeerProcess> processes = new ArrayList<>();
       for (int i = 0; i < replicas; i++) {
         String name = "n" + (i + 1);
@@ -176,6 +232,7 @@ public final class CompareCommand implements Callable<Integer> {
                 Files.createDirectory(own.resolve(name)).toString(),
                 new Place(
                     i,
+                    hosts.addresses(),
                     ports.subList(0, replicas),
                     ports.subList(replicas, 2 * replicas),
                     (long) mebibytes << 20,
@@ -184,9 +241,9 @@ public final class CompareCommand implements Callable<Integer> {
                 options.threads(),
                 options.seed());
         Path log = results.resolve(system + "-" + name + ".log");
-        processes.add(PeerProcess.start(start, jvm, log));
+        processes.add(PeerProcess.start(start, hosts.commandPrefix(i), jvm, log));
       }
-      systems.put(system.toString(), new RunningSystem(processes));
+      systems.put(system.toString(), new RunningSystem(system, processes, hosts, spread));
       err().println(system + " is up");
     } catch (LoadFailedException e) {
       String note = system + " is skipped: " + e.getMessage();
@@ -204,6 +261,7 @@ public final class CompareCommand implements Callable<Integer> {
     stdout.println();
     stdout.print(CompareTable.of(report));
     stdout.println(report.device());
+    report.conditions().forEach(stdout::println);
     report.notes().forEach(stdout::println);
     stdout.println("results: " + results + " (report.html, compare.json, logs)");
     stdout.flush();

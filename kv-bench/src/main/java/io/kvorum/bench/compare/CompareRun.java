@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import io.kvorum.bench.delay.Held;
 import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.LoadCase;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -25,6 +27,8 @@ final class CompareRun {
   private final BlockDevice device;
   private final Map<String, Map<LoadCase, List<RoundResult>>> rounds = new LinkedHashMap<>();
   private final Map<String, Map<LoadCase, List<Map<Cost, Double>>>> costs = new LinkedHashMap<>();
+  private final Map<String, Held> packets = new HashMap<>();
+  private final Map<String, Held> fsyncs = new HashMap<>();
 
   /**
    * A run.
@@ -70,12 +74,27 @@ final class CompareRun {
       }
       Collections.rotate(order, -1);
     }
+    systems.forEach(
+        (name, system) -> {
+          if (delays(name, system).overshot()) {
+            note(name + " had longer delays than were asked for: the machine was too busy");
+          }
+        });
+  }
+
+  private MeasuredDelays delays(String name, RunningSystem system) {
+    return system.delays(
+        packets.getOrDefault(name, Held.NOTHING), fsyncs.getOrDefault(name, Held.NOTHING));
   }
 
   private String measure(String name, LoadCase load, double seconds, boolean counts)
       throws IOException, InterruptedException {
     RunningSystem system = systems.get(name);
     if (system == null || !system.isAlive() || !system.offers(load)) {
+      return "";
+    }
+    if (system.cannotSpread(load)) {
+      note(name + " is left out where callers are at all replicas: only its leader takes requests");
       return "";
     }
     try {
@@ -93,6 +112,8 @@ final class CompareRun {
         }
         of(rounds, name, load).add(result);
         of(costs, name, load).add(measured.costs());
+        packets.merge(name, measured.packets(), Held::plus);
+        fsyncs.merge(name, measured.fsyncs(), Held::plus);
       }
       return String.format(Locale.ROOT, " %s %,.0f", name, result.perSecond());
     } catch (LoadFailedException e) {
@@ -119,7 +140,8 @@ final class CompareRun {
           costs
               .getOrDefault(name, Map.of())
               .forEach((load, each) -> caseCosts.add(CaseCost.of(load, each)));
-          all.add(new SystemResult(name, system.settings(), results, caseCosts));
+          all.add(
+              new SystemResult(name, system.settings(), results, caseCosts, delays(name, system)));
         });
     return all;
   }

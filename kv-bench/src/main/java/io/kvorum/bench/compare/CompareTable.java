@@ -3,6 +3,7 @@ package io.kvorum.bench.compare;
 
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.LoadCase;
+import io.kvorum.bench.driver.RoundResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -38,6 +39,9 @@ final class CompareTable {
       if (report.systems().size() > 1) {
         line(table, ratios);
       }
+      if (load.hasRate()) {
+        latencies(table, report, load);
+      }
       line(table, "  " + ONE_CORE, report, system -> system.ofOneCore(load));
       for (Cost cost : Cost.values()) {
         line(table, "  " + cost.text(), report, system -> system.of(load, cost));
@@ -47,6 +51,36 @@ final class CompareTable {
       table.append("! some requests ended with an error\n");
     }
     return table.toString();
+  }
+
+  /**
+   * At a fixed rate every system that keeps up makes as many operations: latency tells them apart.
+   */
+  private static void latencies(StringBuilder table, CompareReport report, LoadCase load) {
+    line(
+        table,
+        "  us since due, median",
+        report,
+        system -> system.of(load).map(r -> r.latency().p50()));
+    line(
+        table,
+        "  us since due, 99 %",
+        report,
+        system -> system.of(load).map(r -> r.latency().p99()));
+    line(
+        table,
+        "  us since due, 99.9 %",
+        report,
+        system -> system.of(load).map(r -> r.latency().p999()));
+    line(
+        table,
+        "  due and never sent",
+        report,
+        system ->
+            system
+                .of(load)
+                .map(r -> r.rounds().stream().mapToDouble(RoundResult::unsent).sum())
+                .filter(unsent -> unsent > 0));
   }
 
   /** How many times as many operations the first system did; - where one of them did none. */

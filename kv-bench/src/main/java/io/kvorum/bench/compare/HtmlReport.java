@@ -47,15 +47,19 @@ final class HtmlReport {
     line("<h1>Kvorum beside its peers</h1>");
     line("<p>%s</p>", Html.escape(report.machine().toString()));
     line(
-        "<p>%d replicas of each system on loopback, each in a process of its own (%s), asked at the"
-            + " leader. %,d keys of 24 bytes, values of 100. %d rounds of %.1f s of each"
+        "<p>%d replicas of each system on one machine, each in a process of its own (%s), asked at"
+            + " %s. %,d keys of 24 bytes, values of 100. %d rounds of %.1f s of each"
             + " case in turns, after a warm-up of %.1f s; numbers are medians.</p>",
         report.replicas(),
         report.heap(),
+        report.spread() ? "all replicas" : "the leader",
         report.keys(),
         report.rounds(),
         report.seconds(),
         report.warmupSeconds());
+    line("<p>");
+    report.conditions().forEach(condition -> line("%s<br>", Html.escape(condition)));
+    line("</p>");
     rates();
     costs();
     plots();
@@ -128,6 +132,13 @@ final class HtmlReport {
         overLoads(workload + ": throughput", "operations/s, by load", loads, r -> r.perSecond());
         overLoads(
             workload + ": latency, 99 %", "microseconds, by load", loads, r -> r.latency().p99());
+        if (loads.get(0).hasRate()) {
+          overLoads(
+              workload + ": latency, median",
+              "microseconds, by load",
+              loads,
+              r -> r.latency().p50());
+        }
         LoadCase middle = loads.get(loads.size() / 2);
         percentiles(middle);
         chart(

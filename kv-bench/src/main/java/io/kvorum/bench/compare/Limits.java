@@ -9,8 +9,9 @@ final class Limits {
   static final List<String> SENTENCES =
       List.of(
           "Operations a second are those of one machine, whose cores all replicas and the driver share."
-              + " Three hosts are limited by the busiest replica's processor time, and by a network"
-              + " and disks that nothing is said about.",
+              + " Three hosts are limited by the busiest replica's processor time, and by their network"
+              + " and disks.",
+          "Added delays are constant: nothing about jitter, lost packets, bandwidth or a limit of IOPS.",
           "Nothing about disks of their own: all logs of a system are synced to the same disk.",
           "Nothing about data larger than memory, or about hours under load.",
           "The systems do not do the same work: Kvorum keeps versions and transactions, RheaKV and"

@@ -53,6 +53,11 @@ enum PeerSystem {
     return this != ROCKSDB;
   }
 
+  /** Whether each of its replicas takes requests. A follower of bare Ratis refuses them. */
+  boolean servesAtAnyReplica() {
+    return this != RATIS;
+  }
+
   /** Its name on the command line and in tables. */
   @Override
   public String toString() {

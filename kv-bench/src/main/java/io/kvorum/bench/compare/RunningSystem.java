@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import io.kvorum.bench.delay.DelayedHosts;
+import io.kvorum.bench.delay.Held;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.RoundResult;
 import io.kvorum.bench.driver.SharedRound;
 import io.kvorum.bench.peer.PeerProcess;
+import io.kvorum.bench.peer.Probed;
 import io.kvorum.bench.peer.Usage;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** The replicas of one system, a process each. Used by one thread. */
@@ -19,21 +23,43 @@ final class RunningSystem implements AutoCloseable {
   private static final long LEADER_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long POLL_MILLIS = 20;
 
+  private final PeerSystem system;
   private final List<PeerProcess> replicas;
+  private final DelayedHosts hosts;
+  private final boolean spread;
+  private final List<Probed> probed = new ArrayList<>();
 
   /**
-   * Waits until all replicas are up, and writes the keys.
+   * Waits until all replicas are up, writes the keys, and checks the delays.
    *
    * @param replicas just started; ended when this fails
+   * @param hosts of the replicas; closed with them
+   * @param spread whether callers are dealt out to all replicas, if the workload names none
    */
-  RunningSystem(List<PeerProcess> replicas) throws InterruptedException {
+  RunningSystem(PeerSystem system, List<PeerProcess> replicas, DelayedHosts hosts, boolean spread)
+      throws InterruptedException {
+    this.system = system;
+    this.hosts = hosts;
+    this.spread = spread;
     this.replicas = List.copyOf(replicas);
     try {
       for (PeerProcess replica : replicas) {
         replica.awaitReady();
       }
-      awaitLeader().load();
-    } catch (LoadFailedException | InterruptedException e) {
+      PeerProcess leader = awaitLeader();
+      Held packetsBefore = hosts.packets();
+      Held fsyncsBefore = hosts.fsyncs();
+      leader.load();
+      Held packets = hosts.packets().since(packetsBefore);
+      Held fsyncs = hosts.fsyncs().since(fsyncsBefore); // before the probes add their own
+      for (int i = 0; i < replicas.size(); i++) {
+        probed.add(replicas.get(i).probe(replicas.get((i + 1) % replicas.size())));
+      }
+      Optional<String> escape = delays(packets, fsyncs).escape();
+      if (escape.isPresent()) {
+        throw new LoadFailedException(escape.get(), null);
+      }
+    } catch (RuntimeException | InterruptedException e) {
       close();
       throw e;
     }
@@ -46,6 +72,20 @@ final class RunningSystem implements AutoCloseable {
   boolean offers(LoadCase load) {
     return replicas.get(0).workloads().contains(load.workload())
         && (replicas.size() > 1 || !load.workload().isAtFollower());
+  }
+
+  /** Whether the case needs callers at followers, and these would refuse them. */
+  boolean cannotSpread(LoadCase load) {
+    return isSpread(load) && !system.servesAtAnyReplica();
+  }
+
+  private boolean isSpread(LoadCase load) {
+    return load.workload().isAtAllReplicas() || (spread && load.workload().isForAnyReplica());
+  }
+
+  /** Its delays, with the packets and fsyncs of some rounds. */
+  MeasuredDelays delays(Held packets, Held fsyncs) {
+    return new MeasuredDelays(hosts.delays(), List.copyOf(probed), packets, fsyncs);
   }
 
   Map<String, String> settings() {
@@ -63,10 +103,14 @@ final class RunningSystem implements AutoCloseable {
     PeerProcess asked = load.workload().isAtFollower() ? followers.get(0) : leader;
     List<Usage> leaderBefore = usage(List.of(leader));
     List<Usage> followersBefore = usage(followers);
+    Held packetsBefore = hosts.packets();
+    Held fsyncsBefore = hosts.fsyncs();
     RoundResult result =
-        load.workload().isAtAllReplicas()
+        isSpread(load)
             ? atAll(leader, followers, load, seconds)
-            : asked.round(load, seconds);
+            : asked.part(load, seconds, 0).result();
+    Held packets = hosts.packets().since(packetsBefore);
+    Held fsyncs = hosts.fsyncs().since(fsyncsBefore);
     List<Usage> leaderAfter = usage(List.of(leader));
     List<Usage> followersAfter = usage(followers);
     Map<Cost, Double> costs = new EnumMap<>(Cost.class);
@@ -79,20 +123,20 @@ final class RunningSystem implements AutoCloseable {
         costs.put(cost, used / result.operations());
       }
     }
-    return new Measured(result, costs);
+    return new Measured(result, costs, packets, fsyncs);
   }
 
   private static RoundResult atAll(
       PeerProcess leader, List<PeerProcess> followers, LoadCase load, double seconds)
       throws InterruptedException {
     List<SharedRound.Replica> all = new ArrayList<>();
-    all.add(leader::round);
-    followers.forEach(follower -> all.add(follower::round));
+    all.add(leader::part);
+    followers.forEach(follower -> all.add(follower::part));
     return SharedRound.run(all, load, seconds).sum();
   }
 
-  /** What a round gave, and what an operation of it cost. */
-  record Measured(RoundResult result, Map<Cost, Double> costs) {}
+  /** What a round gave, what an operation of it cost, and what was delayed in it. */
+  record Measured(RoundResult result, Map<Cost, Double> costs, Held packets, Held fsyncs) {}
 
   private static List<Usage> usage(List<PeerProcess> of) throws InterruptedException {
     List<Usage> all = new ArrayList<>();
@@ -118,5 +162,6 @@ final class RunningSystem implements AutoCloseable {
   @Override
   public void close() {
     replicas.parallelStream().forEach(PeerProcess::close);
+    hosts.close();
   }
 }

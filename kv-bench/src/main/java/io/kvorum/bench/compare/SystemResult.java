@@ -14,9 +14,14 @@ import java.util.stream.Stream;
  * @param settings how it was set up
  * @param results of the cases that it offers; a case is missing when it could not be measured
  * @param costs of the same cases
+ * @param delays that it really had
  */
 record SystemResult(
-    String system, Map<String, String> settings, List<CaseResult> results, List<CaseCost> costs) {
+    String system,
+    Map<String, String> settings,
+    List<CaseResult> results,
+    List<CaseCost> costs,
+    MeasuredDelays delays) {
 
   Optional<CaseResult> of(LoadCase load) {
     return results.stream().filter(result -> result.load().equals(load)).findFirst();

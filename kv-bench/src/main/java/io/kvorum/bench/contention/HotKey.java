@@ -38,7 +38,7 @@ record HotKey(
     List<SharedRound.Replica> replicas = new ArrayList<>();
     for (KvNode node : nodes) {
       replicas.add(
-          new LoadDriver(new WaitingCalls(node.kv()), new KeySpace(KEYS), callers, 1)::round);
+          new LoadDriver(new WaitingCalls(node.kv()), new KeySpace(KEYS), callers, 1)::part);
     }
     List<LoadCase> cases =
         List.of(
@@ -55,7 +55,7 @@ record HotKey(
           all.computeIfAbsent(load, first -> new ArrayList<>()).add(shared.sum());
         }
         for (int i = 0; round > 0 && load.equals(cases.get(2)) && i < merged.length; i++) {
-          merged[i] += shared.parts().get(i).perSecond();
+          merged[i] += shared.parts().get(i).result().perSecond();
         }
       }
     }

@@ -19,10 +19,15 @@ public final class FsyncProbe {
 
   /** The median time of an fdatasync after a small append, in microseconds. */
   public static double medianMicros(Path folder) throws IOException {
+    return medianMicros(folder, ROUNDS);
+  }
+
+  /** The same, of so many appends. */
+  public static double medianMicros(Path folder, int rounds) throws IOException {
     Path file = Files.createTempFile(folder, "fsync-", ".probe");
-    long[] nanos = new long[ROUNDS];
+    long[] nanos = new long[rounds];
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      for (int i = 0; i < ROUNDS; i++) {
+      for (int i = 0; i < rounds; i++) {
         ByteBuffer append = ByteBuffer.allocate(APPEND_BYTES);
         while (append.hasRemaining()) {
           channel.write(append);
@@ -35,6 +40,6 @@ public final class FsyncProbe {
       Files.deleteIfExists(file);
     }
     Arrays.sort(nanos);
-    return nanos[ROUNDS / 2] / 1e3;
+    return nanos[rounds / 2] / 1e3;
   }
 }

@@ -55,6 +55,22 @@ public final class LoadDriver {
    * @throws LoadFailedException if requests did not end
    */
   public RoundResult round(LoadCase load, double seconds) throws InterruptedException {
+    return tally(load, seconds, 0).result(load, seconds);
+  }
+
+  /**
+   * This target's part of a {@link SharedRound}.
+   *
+   * @param lagSeconds after which the round begins; 0 in a closed loop
+   * @throws LoadFailedException if requests did not end
+   */
+  public RoundPart part(LoadCase load, double seconds, double lagSeconds)
+      throws InterruptedException {
+    return tally(load, seconds, lagSeconds).part(load, seconds);
+  }
+
+  private Tally tally(LoadCase load, double seconds, double lagSeconds)
+      throws InterruptedException {
     target.beforeRound();
     int parts = Math.min(threads, load.inFlight());
     double interval = load.hasRate() ? NANOS * parts / load.perSecond() : 0;
@@ -64,15 +80,16 @@ public final class LoadDriver {
       Requests requests = new Requests(load.workload(), keys, seeds.getAndIncrement());
       loops.add(new Loop(target, requests, share, interval, time));
     }
-    long begin = time.nanos(); // building the loops is no part of the round
+    // Building the loops is no part of the round.
+    long begin = time.nanos() + (long) (lagSeconds * NANOS);
     long end = begin + (long) (seconds * NANOS);
     List<Callable<Tally>> runs = new ArrayList<>();
     for (int i = 0; i < parts; i++) {
       Loop loop = loops.get(i);
-      long first = begin + (long) (i * interval / parts); // the parts take turns
+      long first = begin + Math.round(i * interval / parts); // the parts take turns
       runs.add(() -> loop.run(first, end));
     }
-    return run(runs, load).result(load, seconds);
+    return run(runs, load);
   }
 
   private Tally run(List<Callable<Tally>> loops, LoadCase load) throws InterruptedException {

@@ -94,7 +94,7 @@ final class Loop {
 
   /** When the next request is due: a matter of the clock, not of the answers. */
   private long due() {
-    return begin + (long) (sent * intervalNanos);
+    return begin + Math.round(sent * intervalNanos);
   }
 
   private void send(Slot slot, long due) {

@@ -9,20 +9,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.function.ToDoubleFunction;
 
 /**
  * A round whose callers are dealt out to the replicas, beginning with the first.
  *
  * @param parts of each replica that has got callers
  */
-public record SharedRound(List<RoundResult> parts) {
+public record SharedRound(List<RoundPart> parts) {
 
   /** Runs rounds at one replica. */
   @FunctionalInterface
   public interface Replica {
-    /** See {@link LoadDriver#round}. */
-    RoundResult round(LoadCase load, double seconds) throws InterruptedException;
+    /** See {@link LoadDriver#part}. */
+    RoundPart part(LoadCase load, double seconds, double lagSeconds) throws InterruptedException;
   }
 
   /**
@@ -34,18 +33,20 @@ public record SharedRound(List<RoundResult> parts) {
       throws InterruptedException {
     int most = load.hasRate() ? Math.min(load.perSecond(), load.inFlight()) : load.inFlight();
     int count = Math.min(replicas.size(), most);
-    List<Callable<RoundResult>> rounds = new ArrayList<>();
+    List<Callable<RoundPart>> rounds = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       Replica replica = replicas.get(i);
       LoadCase part =
           new LoadCase(
               load.workload(), share(load.inFlight(), i, count), share(load.perSecond(), i, count));
-      rounds.add(() -> replica.round(part, seconds));
+      // At a rate the replicas take turns. Requests in bursts would favour systems that batch.
+      double lag = load.hasRate() ? (double) i / load.perSecond() : 0;
+      rounds.add(() -> replica.part(part, seconds, lag));
     }
     ExecutorService threads = Executors.newFixedThreadPool(count);
     try {
-      List<RoundResult> parts = new ArrayList<>();
-      for (Future<RoundResult> part : threads.invokeAll(rounds)) {
+      List<RoundPart> parts = new ArrayList<>();
+      for (Future<RoundPart> part : threads.invokeAll(rounds)) {
         parts.add(part.get());
       }
       return new SharedRound(parts);
@@ -60,32 +61,20 @@ public record SharedRound(List<RoundResult> parts) {
     return all / parts + (part < all % parts ? 1 : 0);
   }
 
-  /** All parts together. Each percentile is that of the replica at which it is highest. */
+  /** All parts together. The percentiles are those of all requests, whichever replica had them. */
   public RoundResult sum() {
+    List<RoundResult> results = parts.stream().map(RoundPart::result).toList();
     return new RoundResult(
-        parts.stream().mapToLong(RoundResult::operations).sum(),
-        parts.stream().mapToDouble(RoundResult::perSecond).sum(),
-        parts.stream().mapToLong(RoundResult::errors).sum(),
-        parts.stream()
+        results.stream().mapToLong(RoundResult::operations).sum(),
+        results.stream().mapToDouble(RoundResult::perSecond).sum(),
+        results.stream().mapToLong(RoundResult::errors).sum(),
+        results.stream()
             .map(RoundResult::firstError)
             .filter(Objects::nonNull)
             .findFirst()
             .orElse(null),
-        parts.stream().mapToLong(RoundResult::unsent).sum(),
-        highest(parts.stream().map(RoundResult::latency).toList()),
-        highest(parts.stream().map(RoundResult::sinceSent).toList()));
-  }
-
-  private static Latency highest(List<Latency> all) {
-    return new Latency(
-        highest(all, Latency::p50),
-        highest(all, Latency::p90),
-        highest(all, Latency::p99),
-        highest(all, Latency::p999),
-        highest(all, Latency::max));
-  }
-
-  private static double highest(List<Latency> all, ToDoubleFunction<Latency> percentile) {
-    return all.stream().mapToDouble(percentile).max().orElseThrow();
+        results.stream().mapToLong(RoundResult::unsent).sum(),
+        RoundPart.merge(parts.stream().map(RoundPart::sinceDue).toList()),
+        RoundPart.merge(parts.stream().map(RoundPart::sinceSent).toList()));
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class Tally {
 
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);
-  private static final int DIGITS = 3;
+  static final int DIGITS = 3;
 
   private final Histogram sinceDue = new Histogram(1, LONGEST_NANOS, DIGITS);
   private final Histogram sinceSent = new Histogram(1, LONGEST_NANOS, DIGITS);
@@ -65,6 +65,11 @@ final class Tally {
         unsent,
         Latency.of(sinceDue),
         Latency.of(sinceSent));
+  }
+
+  RoundPart part(LoadCase load, double seconds) {
+    return new RoundPart(
+        result(load, seconds), RoundPart.encode(sinceDue), RoundPart.encode(sinceSent));
   }
 
   private static void record(Histogram histogram, long nanos) {

@@ -81,6 +81,11 @@ public enum Workload {
     };
   }
 
+  /** Whether any replica may be asked for it: it names neither the leader nor a follower. */
+  public boolean isForAnyReplica() {
+    return this != FOLLOWER_GET && this != LEASE_GET;
+  }
+
   private Set<Access> needs() {
     return switch (this) {
       case PUT, HOT_PUT -> EnumSet.of(Access.PUT);

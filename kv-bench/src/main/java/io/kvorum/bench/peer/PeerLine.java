@@ -2,22 +2,23 @@
 package io.kvorum.bench.peer;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.driver.RoundPart;
 import io.kvorum.bench.driver.Workload;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a process answers; one of the four is there. */
+/** What a process answers; one of the five is there. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 record PeerLine(
     @Nullable Ready ready,
     @Nullable State state,
-    @Nullable RoundResult result,
+    @Nullable RoundPart result,
+    @Nullable Probed probed,
     @Nullable String failed) {
 
-  /** The replica is started. */
-  record Ready(Map<String, String> settings, List<Workload> workloads) {}
+  /** The replica is started, and its {@link Echo} listens. */
+  record Ready(Map<String, String> settings, List<Workload> workloads, int echoPort) {}
 
   /**
    * How the replica is.
@@ -28,18 +29,22 @@ record PeerLine(
   record State(boolean leads, Usage usage) {}
 
   static PeerLine ready(Ready ready) {
-    return new PeerLine(ready, null, null, null);
+    return new PeerLine(ready, null, null, null, null);
   }
 
   static PeerLine state(State state) {
-    return new PeerLine(null, state, null, null);
+    return new PeerLine(null, state, null, null, null);
   }
 
-  static PeerLine result(RoundResult result) {
-    return new PeerLine(null, null, result, null);
+  static PeerLine result(RoundPart result) {
+    return new PeerLine(null, null, result, null, null);
+  }
+
+  static PeerLine probed(Probed probed) {
+    return new PeerLine(null, null, null, probed, null);
   }
 
   static PeerLine failed(Throwable e) {
-    return new PeerLine(null, null, null, e.toString());
+    return new PeerLine(null, null, null, null, e.toString());
   }
 }

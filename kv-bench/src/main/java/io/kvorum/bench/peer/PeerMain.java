@@ -3,6 +3,7 @@ package io.kvorum.bench.peer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.LoadCase;
@@ -16,9 +17,12 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 
 /** The process of one replica: see the package. Its one argument is a {@link PeerStart}. */
 public final class PeerMain {
+
+  private static final int PROBES = 31;
 
   private final PrintStream answers;
 
@@ -36,14 +40,16 @@ public final class PeerMain {
   }
 
   private int serve(PeerStart start) {
-    try (Target target = factory(start).start(Path.of(start.folder()), start.place())) {
+    try (Target target = factory(start).start(Path.of(start.folder()), start.place());
+        Echo echo = new Echo(start.place().host())) {
       answer(
           PeerLine.ready(
               new PeerLine.Ready(
                   target.settings(),
-                  Arrays.stream(Workload.values()).filter(w -> w.isOfferedBy(target)).toList())));
+                  Arrays.stream(Workload.values()).filter(w -> w.isOfferedBy(target)).toList(),
+                  echo.port())));
       KeySpace keys = new KeySpace(start.place().keys());
-      serve(target, new LoadDriver(target, keys, start.threads(), start.seed()));
+      serve(start, target, new LoadDriver(target, keys, start.threads(), start.seed()));
       return 0;
     } catch (Exception | LinkageError e) { // a native library may not load
       e.printStackTrace();
@@ -52,7 +58,8 @@ public final class PeerMain {
     }
   }
 
-  private void serve(Target target, LoadDriver driver) throws IOException, InterruptedException {
+  private void serve(PeerStart start, Target target, LoadDriver driver)
+      throws IOException, InterruptedException {
     UsageMeter meter = new UsageMeter();
     BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = questions.readLine(); line != null; line = questions.readLine()) {
@@ -60,7 +67,12 @@ public final class PeerMain {
       LoadCase load = question.load();
       try {
         if (load != null) {
-          answer(PeerLine.result(driver.round(load, question.seconds())));
+          answer(PeerLine.result(driver.part(load, question.seconds(), question.lagSeconds())));
+          continue;
+        }
+        Integer echoPort = question.echoPort();
+        if (echoPort != null) {
+          answer(PeerLine.probed(probe(start, echoPort)));
           continue;
         }
         if (question.write()) {
@@ -71,6 +83,15 @@ public final class PeerMain {
         answer(PeerLine.failed(e));
       }
     }
+  }
+
+  private static Probed probe(PeerStart start, int echoPort) throws IOException {
+    List<String> hosts = start.place().hosts();
+    String next = hosts.get((start.place().self() + 1) % hosts.size());
+    Path besideReplica = Path.of(start.folder(), "..");
+    return new Probed(
+        Echo.medianMicros(next, echoPort, PROBES) / 1e3,
+        FsyncProbe.medianMicros(besideReplica, PROBES) / 1e3);
   }
 
   private void answer(PeerLine line) {

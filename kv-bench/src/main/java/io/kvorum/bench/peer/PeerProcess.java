@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
-import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.driver.RoundPart;
 import io.kvorum.bench.driver.Workload;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -44,12 +44,14 @@ public final class PeerProcess implements AutoCloseable {
   /**
    * Starts a process. Nothing may be asked before {@link #awaitReady}.
    *
+   * @param prefix the words before its command that run it on its host
    * @param jvmOptions and the class path
    * @param log what it prints
    * @throws LoadFailedException if it cannot be started
    */
-  public static PeerProcess start(PeerStart start, List<String> jvmOptions, Path log) {
-    List<String> command = new ArrayList<>();
+  public static PeerProcess start(
+      PeerStart start, List<String> prefix, List<String> jvmOptions, Path log) {
+    List<String> command = new ArrayList<>(prefix);
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(jvmOptions);
     command.add(PeerMain.class.getName());
@@ -96,19 +98,26 @@ public final class PeerProcess implements AutoCloseable {
   }
 
   private PeerLine.State state(boolean write, int seconds) throws InterruptedException {
-    ask(new PeerQuestion(write, null, 0));
+    ask(new PeerQuestion(write, null, 0, 0, null));
     return found(answer(seconds).state());
   }
 
   /**
-   * One round.
+   * One round, or this replica's part of one: see {@link io.kvorum.bench.driver.LoadDriver#part}.
    *
    * @throws LoadFailedException if it could not be measured; {@link #isAlive} tells whether another
    *     round may be asked for
    */
-  public RoundResult round(LoadCase load, double seconds) throws InterruptedException {
-    ask(new PeerQuestion(false, load, seconds));
+  public RoundPart part(LoadCase load, double seconds, double lagSeconds)
+      throws InterruptedException {
+    ask(new PeerQuestion(false, load, seconds, lagSeconds, null));
     return found(answer(ROUND_SECONDS + (int) seconds).result());
+  }
+
+  /** Times the disk, and the network to the replica that follows this one in its {@link Place}. */
+  public Probed probe(PeerProcess next) throws InterruptedException {
+    ask(new PeerQuestion(false, null, 0, 0, found(next.ready).echoPort()));
+    return found(answer(STATE_SECONDS).probed());
   }
 
   private void ask(PeerQuestion question) {

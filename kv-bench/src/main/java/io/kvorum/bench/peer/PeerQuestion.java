@@ -9,9 +9,16 @@ import org.jspecify.annotations.Nullable;
  * What a process is asked.
  *
  * @param write whether all keys are to be written first
- * @param load of a round, which is answered with a result; without one the answer is a {@link
- *     PeerLine.State}
+ * @param load of a round, which is answered with a result
  * @param seconds of a round
+ * @param lagSeconds after which the round begins
+ * @param echoPort of the next replica, which asks for a {@link Probed}; without this and a load the
+ *     answer is a {@link PeerLine.State}
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-record PeerQuestion(boolean write, @Nullable LoadCase load, double seconds) {}
+record PeerQuestion(
+    boolean write,
+    @Nullable LoadCase load,
+    double seconds,
+    double lagSeconds,
+    @Nullable Integer echoPort) {}

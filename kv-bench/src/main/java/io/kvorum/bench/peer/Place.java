@@ -4,22 +4,35 @@ package io.kvorum.bench.peer;
 import java.util.List;
 
 /**
- * Which replica of its system a process is. All ports are of loopback, and were free a moment ago.
+ * Which replica of its system a process is. All ports were free a moment ago.
  *
  * @param self the number of this replica, from 0: its place in the lists
+ * @param hosts the IP address of each replica
  * @param ports where the replicas listen for each other
- * @param clientPorts a second port for each, for a system whose clients need one
+ * @param clientPorts a second port for each, on its host's loopback, for a system whose clients
+ *     need one
  * @param memoryBytes what a system may use that has such a setting; 0: its default
  * @param keys how many are loaded
  * @param electionFactor by which the election timeouts of raw Ratis are longer; 1 in a measurement
  */
 public record Place(
     int self,
+    List<String> hosts,
     List<Integer> ports,
     List<Integer> clientPorts,
     long memoryBytes,
     int keys,
     int electionFactor) {
+
+  /** The host and port of that replica, with a colon between them. */
+  public String address(int replica) {
+    return hosts.get(replica) + ":" + ports.get(replica);
+  }
+
+  /** The IP address of this replica. */
+  public String host() {
+    return hosts.get(self);
+  }
 
   /** Where this replica listens. */
   public int port() {

@@ -11,11 +11,13 @@
  * JSON. It answers one line when the replica is started, then one line for each line it reads:
  *
  * <pre>
- * out: {"ready": {"settings": {..}, "workloads": [..]}}     or {"failed": ".."} and it ends
+ * out: {"ready": {"settings": {..}, "workloads": [..], ..}} or {"failed": ".."} and it ends
  * in:  {"write": false}                                     true: write all keys first
  * out: {"state": {"leads": true, "usage": {..}}}            or {"failed": ".."}
- * in:  {"load": {..}, "seconds": 5.0}
+ * in:  {"load": {..}, "seconds": 5.0, "lagSeconds": 0.0}
  * out: {"result": {..}}                                     or {"failed": ".."}
+ * in:  {"echoPort": 40123}                                  of the next replica
+ * out: {"probed": {..}}                                     or {"failed": ".."} and it ends
  * </pre>
  *
  * It ends when its stdin does, so it does not outlive the process that started it. Whatever else

@@ -2,10 +2,14 @@
 package io.kvorum.bench.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.bench.delay.DelayProgram;
+import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.BlockDevice;
+import io.kvorum.bench.driver.Json;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -32,6 +36,9 @@ final class CompareCommandTest {
       value = {
         "--systems=kvorum,nobody | expected one of",
         "--rounds=0 | --rounds is 0, allowed are 1 to 100",
+        "--round-trip=-1 | --round-trip is -1.0, allowed are 0 to 100",
+        "--fsync=NaN | --fsync is NaN, allowed are 0 to 100",
+        "--fsync=101 | --fsync is 101.0, allowed are 0 to 100",
         "--out=/dev/null/x | --out /dev/null/x is no folder that can be used"
       })
   void aBadOptionIsRefusedWithASentence(String option, String sentence) {
@@ -88,6 +95,58 @@ final class CompareCommandTest {
     try (var left = Files.list(folder)) {
       assertThat(left).containsExactly(results);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--spread, 0, 0",
+    "--standard, 2, 2",
+    "--standard --fsync=0, 2, 0",
+    "--round-trip=0.5, 0.5, 0"
+  })
+  void aDelayThatIsNamedReplacesTheDefault(String options, double roundTrip, double fsync) {
+    CompareCommand command = new CompareCommand();
+    new CommandLine(command).parseArgs(options.split(" ", -1));
+
+    assertThat(command.delays()).isEqualTo(new Delays(roundTrip, fsync));
+  }
+
+  @Test
+  void replicasMeetTheDelaysAndTheRunTellsThem(@TempDir Path folder) throws Exception {
+    try (DelayProgram program = new DelayProgram()) {
+      assumeThat(program.unavailable(Delays.STANDARD)).isEmpty();
+    }
+    Path results = folder.resolve("results");
+
+    int exit =
+        run(
+            "--systems=ratis",
+            "--workloads=put,hot-put",
+            "--round-trip=20",
+            "--fsync=10",
+            "--in-flight=1",
+            "--keys=1000",
+            "--rounds=1",
+            "--seconds=0.2",
+            "--warmup=0",
+            "--dir=" + folder,
+            "--out=" + results);
+
+    assertThat(err.toString()).contains("ratis is up");
+    assertThat(exit).isZero();
+    assertThat(out.toString())
+        .contains("20.00 ms added to a round trip", "ratis: without load")
+        .contains("ratis is left out where callers are at all replicas");
+    SystemResult ratis =
+        Json.read(Files.readString(results.resolve("compare.json")), CompareReport.class)
+            .systems()
+            .get(0);
+    // Lower bounds only: a slow machine adds time.
+    assertThat(ratis.delays().probed()).hasSize(3);
+    assertThat(ratis.delays().packets().meanMillis()).isGreaterThanOrEqualTo(10);
+    assertThat(ratis.delays().fsyncs().meanMillis()).isGreaterThanOrEqualTo(10);
+    assertThat(ratis.results()).hasSize(1);
+    assertThat(ratis.results().get(0).sinceSent().p50()).isGreaterThanOrEqualTo(30_000);
   }
 
   private int run(String... arguments) {

@@ -4,6 +4,8 @@ package io.kvorum.bench.compare;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.bench.delay.Delays;
+import io.kvorum.bench.delay.Held;
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Latency;
@@ -11,6 +13,7 @@ import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.driver.RoundResult;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.peer.Probed;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
@@ -28,6 +31,10 @@ final class CompareReportTest {
   private static final LoadCase MANY = LoadCase.closed(Workload.PUT, 64);
   private static final LoadCase GETS = LoadCase.closed(Workload.GET, 64);
 
+  private static final MeasuredDelays DELAYS =
+      new MeasuredDelays(
+          Delays.STANDARD, List.of(new Probed(2.1, 2.3)), new Held(2, 2_100_000), Held.NOTHING);
+
   private static CaseResult result(LoadCase load, double perSecond, long errors) {
     Latency latency = new Latency(100, 200, 300, 400, 500);
     return CaseResult.of(
@@ -43,6 +50,8 @@ final class CompareReportTest {
         5,
         0,
         "-Xmx2g",
+        Delays.STANDARD,
+        true,
         List.of(ONE, MANY, GETS),
         "device bytes: of <a disk>",
         List.of(
@@ -57,12 +66,14 @@ final class CompareReportTest {
                             Cost.LEADER_PROCESSOR, 50.0,
                             Cost.FOLLOWER_PROCESSOR, 100.0,
                             Cost.DISK, 12_345.0)),
-                    new CaseCost(MANY, Map.of(Cost.LEADER_PROCESSOR, 20.0)))),
+                    new CaseCost(MANY, Map.of(Cost.LEADER_PROCESSOR, 20.0))),
+                DELAYS),
             new SystemResult(
                 "a <peer>",
                 Map.of("durability", "\"none\" & less"),
                 List.of(result(ONE, 600, 0), result(MANY, 3_000, 2)),
-                List.of(new CaseCost(MANY, Map.of(Cost.LEADER_PROCESSOR, 40.0))))),
+                List.of(new CaseCost(MANY, Map.of(Cost.LEADER_PROCESSOR, 40.0))),
+                DELAYS)),
         List.of("etcd is skipped: there is no program etcd on the PATH"));
   }
 
@@ -85,6 +96,47 @@ final class CompareReportTest {
   }
 
   @Test
+  void aCaseAtARateTellsItsLatencySinceDueAndWhatWasNeverSent() {
+    LoadCase load = new LoadCase(Workload.PUT, 64, 300);
+    RoundResult round =
+        new RoundResult(
+            290,
+            290,
+            0,
+            null,
+            10,
+            new Latency(100, 200, 300, 400, 500),
+            new Latency(1, 2, 3, 4, 5));
+    SystemResult system =
+        new SystemResult(
+            "kvorum", Map.of(), List.of(CaseResult.of(load, List.of(round))), List.of(), DELAYS);
+    CompareReport report =
+        new CompareReport(
+            report().machine(),
+            3,
+            1_000,
+            1,
+            1,
+            0,
+            "",
+            Delays.NONE,
+            false,
+            List.of(load),
+            "",
+            List.of(system),
+            List.of());
+
+    assertThat(CompareTable.of(report).lines().skip(1).map(line -> line.replaceAll(" +", " ")))
+        .containsExactly(
+            "put, 300 a second 290",
+            " us since due, median 100",
+            " us since due, 99 % 300",
+            " us since due, 99.9 % 400",
+            " due and never sent 10.0");
+    assertThat(new HtmlReport(report).text()).contains("put: latency, median");
+  }
+
+  @Test
   void asJsonItComesBackTheSame() throws IOException {
     String line = Json.line(report());
     assertThat(Json.read(line, CompareReport.class)).isEqualTo(report());
@@ -97,6 +149,7 @@ final class CompareReportTest {
     assertThat(page)
         .contains("2 cores", "a &lt;peer&gt;", "&quot;none&quot; &amp; less", "etcd is skipped")
         .contains(Limits.SENTENCES)
+        .contains("asked at all replicas", "2.00 ms added to a round trip", "2 packets were held")
         .contains("put: throughput", "put: latency, 99 %", "put, 64 in flight: latency")
         .contains("put: one core", "12,345", "device bytes: of &lt;a disk&gt;")
         .doesNotContain("a <peer>", "get: throughput");

@@ -54,6 +54,16 @@ final class LoadDriverTest {
   }
 
   @Test
+  void noRequestTooManyIsDueWhenTheIntervalIsNoWholeNumber() throws InterruptedException {
+    FakeTarget target = FakeTarget.instant();
+
+    RoundResult result = driver(target, 2).round(new LoadCase(Workload.PUT, 16, 90), 1.5);
+
+    assertThat(target.puts).hasValue(135);
+    assertThat(result.unsent()).isZero();
+  }
+
+  @Test
   void aClosedLoopKeepsThatManyInFlightAndNeverMore() throws InterruptedException {
     AtomicInteger inFlight = new AtomicInteger();
     AtomicInteger most = new AtomicInteger();

@@ -28,12 +28,14 @@ class KvorumReplica extends KvTarget {
             .group(members(place))
             .storeOptions(StoreOptions.defaults().withMemoryBudget(place.memoryBytes()))
             .fsmSyncMode(mode)
+            .insecureTransport() // as all systems here; the hosts are loopback or our own
+            // namespaces
             .start();
   }
 
   static String members(Place place) {
     return IntStream.range(0, place.ports().size())
-        .mapToObj(i -> id(i) + "=127.0.0.1:" + place.ports().get(i))
+        .mapToObj(i -> id(i) + "=" + place.address(i))
         .collect(Collectors.joining(","));
   }
 

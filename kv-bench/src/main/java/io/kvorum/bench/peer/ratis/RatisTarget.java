@@ -51,9 +51,9 @@ final class RatisTarget implements Target {
 
   RatisTarget(Path folder, Place place) throws IOException {
     List<RaftPeer> peers = new ArrayList<>();
-    for (int port : place.ports()) {
-      String id = "n" + (peers.size() + 1);
-      peers.add(RaftPeer.newBuilder().setId(id).setAddress("127.0.0.1:" + port).build());
+    for (int i = 0; i < place.ports().size(); i++) {
+      String id = "n" + (i + 1);
+      peers.add(RaftPeer.newBuilder().setId(id).setAddress(place.address(i)).build());
     }
     server =
         RaftServer.newBuilder()

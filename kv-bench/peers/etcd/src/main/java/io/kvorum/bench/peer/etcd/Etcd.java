@@ -15,12 +15,12 @@ public final class Etcd implements TargetFactory {
   public Target start(Path folder, Place place) throws Exception {
     String name = "n" + place.self();
     String client = "http://127.0.0.1:" + place.clientPorts().get(place.self());
-    String peer = "http://127.0.0.1:" + place.port();
+    String peer = "http://" + place.address(place.self());
     String cluster =
         IntStream.range(0, place.ports().size())
-            .mapToObj(i -> "n" + i + "=http://127.0.0.1:" + place.ports().get(i))
+            .mapToObj(i -> "n" + i + "=http://" + place.address(i))
             .collect(Collectors.joining(","));
-    Process process =
+    ProcessBuilder etcd =
         new ProcessBuilder(
                 "etcd",
                 "--name=" + name,
@@ -33,8 +33,10 @@ public final class Etcd implements TargetFactory {
                 "--initial-cluster-state=new",
                 "--quota-backend-bytes=8589934592")
             .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("etcd.log").toFile())
-            .start();
+            .redirectOutput(folder.resolve("etcd.log").toFile());
+    // Go would send the requests to other members through the proxy that the environment names.
+    etcd.environment().put("NO_PROXY", "*");
+    Process process = etcd.start();
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
     return new EtcdTarget(process, client);
   }

@@ -4,7 +4,6 @@ package io.kvorum.bench.peer.jgroups;
 import io.kvorum.bench.driver.Target;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.bench.peer.TargetFactory;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,8 +37,8 @@ public final class JgroupsRaft implements TargetFactory {
   public Target start(Path folder, Place place) throws Exception {
     List<InetSocketAddress> addresses = new ArrayList<>();
     List<String> members = new ArrayList<>();
-    for (int port : place.ports()) {
-      addresses.add(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+    for (int i = 0; i < place.ports().size(); i++) {
+      addresses.add(new InetSocketAddress(place.hosts().get(i), place.ports().get(i)));
       members.add("n" + addresses.size());
     }
     String name = members.get(place.self());

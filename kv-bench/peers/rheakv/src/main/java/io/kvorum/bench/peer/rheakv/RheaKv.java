@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Starts a store. */
 public final class RheaKv implements TargetFactory {
@@ -25,15 +26,17 @@ public final class RheaKv implements TargetFactory {
   @Override
   public Target start(Path folder, Place place) throws Exception {
     String group =
-        place.ports().stream().map(p -> "127.0.0.1:" + p).collect(Collectors.joining(","));
+        IntStream.range(0, place.ports().size())
+            .mapToObj(place::address)
+            .collect(Collectors.joining(","));
     DefaultRheaKVStore store = new DefaultRheaKVStore();
-    if (!store.init(options(folder, place.port(), group))) {
+    if (!store.init(options(folder, place, group))) {
       throw new IOException("RheaKV could not be started on port " + place.port());
     }
     return new RheaKvTarget(store);
   }
 
-  private static RheaKVStoreOptions options(Path folder, int port, String group)
+  private static RheaKVStoreOptions options(Path folder, Place place, String group)
       throws IOException {
     RaftOptions raft = new RaftOptions();
     raft.setSync(true); // an entry is fsynced before it counts
@@ -52,7 +55,7 @@ public final class RheaKv implements TargetFactory {
                 .withStorageType(StorageType.RocksDB)
                 .withRocksDBOptions(database)
                 .withRaftDataPath(Files.createDirectories(folder.resolve("raft")).toString())
-                .withServerAddress(new Endpoint("127.0.0.1", port))
+                .withServerAddress(new Endpoint(place.host(), place.port()))
                 .withCommonNodeOptions(node)
                 .config())
         .config();
