@@ -13,7 +13,8 @@ EXTENDS Naturals, Sequences, FiniteSets
 CONSTANTS
   Groups,
   Work,       \* of each transaction: the groups whose key it reads, and those whose key it writes
-  Reads,      \* the kinds of reads: "one" group at its newest, or a "cut" through all groups
+  Reads,      \* the kinds of reads: "one" group at its newest, a "cut" through all groups,
+              \* or a "snapshot" of any two groups
   Wrong,      \* "nothing", or what is done wrong
   Apart       \* how far the clocks of the groups are apart at most when they begin
 
@@ -45,7 +46,7 @@ ValueAfter(g, n) ==
   IF n = 0 THEN "" ELSE IF g \in Work[order[n]].writes THEN order[n] ELSE ValueAfter(g, n - 1)
 
 Idle == [step |-> "idle", of |-> {}, ts |-> [g \in Groups |-> 0], left |-> {}, top |-> 0,
-         open |-> FALSE, from |-> 0, to |-> 0]
+         open |-> FALSE, from |-> 0, to |-> 0, base |-> [g \in Groups |-> 0]]
 
 Init ==
   /\ time \in [Groups -> 1..(Apart + 1)] /\ \E g \in Groups : time[g] = 1
@@ -138,6 +139,9 @@ Begin ==
                !.of = IF Wrong = "reads each group by itself" THEN Groups ELSE {g}]
      \/ /\ "cut" \in Reads
         /\ read' = [read EXCEPT !.step = "holds up", !.from = Len(order)]
+     \/ /\ "snapshot" \in Reads
+        /\ \E g, h \in Groups :
+             g # h /\ read' = [read EXCEPT !.step = "collects", !.from = Len(order), !.of = {g, h}]
   /\ LogsUnchanged /\ UNCHANGED rests
 
 TakeNewest(g) ==
@@ -167,11 +171,50 @@ Ask(g, t) ==
 
 End ==
   /\ read.step = "reads" /\ read.left = {} /\ \A g \in read.of : read.ts[g] # 0
+  /\ \A g \in read.of : read.base[g] = 0
   /\ read' = [read EXCEPT !.step = "done", !.to = Len(order)]
   /\ LogsUnchanged /\ UNCHANGED rests
 
 ---------------------------------------------------------------------------------
-(* A cut: a timestamp that is one moment in all groups. First the leaders hold up all writes. *)
+(* A snapshot of some groups, which holds up no write and asks no other group but a coordinator. It
+   notes the time of each group. Then it reads each one as above, and counts only if no key has changed
+   in between. A pause of the writers only makes that likely, so the model needs none. *)
+
+Collect(g) ==
+  /\ read.step = "collects" /\ g \in read.of /\ read.base[g] = 0
+  /\ read' = [read EXCEPT !.base[g] = time[g]]
+  /\ LogsUnchanged /\ UNCHANGED rests
+
+(* A cursor needs one timestamp for all its groups: the highest, to which each log is brought. *)
+Choose ==
+  /\ read.step = "collects" /\ \A g \in read.of : read.base[g] # 0
+  /\ \/ read' = [read EXCEPT !.step = "reads"]
+     \/ \E g \in read.of :
+          /\ \A h \in read.of : read.base[g] >= read.base[h]
+          /\ read' = [read EXCEPT !.step = "brings", !.top = read.base[g]]
+  /\ LogsUnchanged /\ UNCHANGED rests
+
+Advance(g) ==
+  /\ read.step = "brings" /\ g \in read.of /\ time[g] < read.top
+  /\ time' = [time EXCEPT ![g] = read.top]
+  /\ UNCHANGED <<start, part, at, order, read, rests>>
+
+Advanced ==
+  /\ read.step = "brings"
+  /\ Wrong = "validates before the logs are there" \/ \A g \in read.of : time[g] >= read.top
+  /\ read' = [read EXCEPT !.step = "reads"]
+  /\ LogsUnchanged /\ UNCHANGED rests
+
+Validate ==
+  /\ read.step = "reads" /\ read.left = {} /\ \A g \in read.of : read.ts[g] # 0 /\ read.base[g] # 0
+  /\ \/ Wrong = "does not validate"
+     \/ \A g \in read.of : Value(g, read.base[g]) = Value(g, read.ts[g])
+  /\ read' = [read EXCEPT !.step = "done", !.to = Len(order), !.base = Idle.base, !.top = 0,
+       !.ts = IF read.top = 0 THEN @ ELSE [g \in Groups |-> read.top]]
+  /\ LogsUnchanged /\ UNCHANGED rests
+
+---------------------------------------------------------------------------------
+(* A cut, for a backup: a timestamp that is one moment in all groups. First the leaders hold up all writes. *)
 
 Holds(g) == g \in rests \/ Wrong = "does not hold up writes"
 
@@ -232,7 +275,8 @@ Next ==
   \/ \E t \in Txns, g \in Groups : Read(t, g) \/ Prepare(t, g) \/ Ask(g, t) \/ Settle(g, t)
   \/ \E g \in Groups :
        TakeNewest(g) \/ Look(g) \/ HoldUp(g) \/ Bring(g) \/ Prove(g) \/ LoseLeader(g)
-  \/ Begin \/ End \/ HandOut
+  \/ \E g \in Groups : Collect(g) \/ Advance(g)
+  \/ Begin \/ End \/ HandOut \/ Choose \/ Advanced \/ Validate
 
 Spec == Init /\ [][Next]_vars
 FairSpec == Spec /\ WF_vars(Anybody)
@@ -275,6 +319,12 @@ Crossing == [t |-> Of({"a"}, {"b"}), u |-> Of({"b"}, {"a"}), v |-> Of({}, {"a"})
 
 (* One over two groups, and one in each of them. *)
 Spread == [t |-> Of({}, {"a", "b"}), u |-> Of({}, {"a"}), v |-> Of({}, {"b"})]
+
+(* Its coordinator may be a group that is not read. *)
+Wide == [t |-> Of({}, {"a", "b", "c"})]
+
+(* One in each of two groups. *)
+Apiece == [u |-> Of({}, {"a"}), v |-> Of({}, {"b"})]
 
 Two == [t |-> Of({}, {"a", "b"}), u |-> Of({"a"}, {"b"})]
 Three == [t |-> Of({}, {"a", "b", "c"}), u |-> Of({"a"}, {"b"})]
