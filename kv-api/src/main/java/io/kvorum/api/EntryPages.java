@@ -30,7 +30,7 @@ final class EntryPages implements Spliterator<KeyValue> {
     this.kv = kv;
     this.reverse = reverse;
     this.rest = range;
-    this.timestamp = kv.readTimestamp();
+    this.timestamp = kv.readTimestamp(range, ReadOptions.linearizable());
   }
 
   @Override

@@ -193,6 +193,16 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
   }
 
   @Override
+  public long readTimestamp(KeyRange range, ReadOptions options) {
+    return kv.readTimestamp(range, options);
+  }
+
+  @Override
+  public CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
+    return kv.readTimestampAsync(range, options);
+  }
+
+  @Override
   public @Nullable LargeValue openStream(byte[] key, ReadOptions options) {
     return kv.openStream(key, options);
   }

@@ -182,7 +182,7 @@ public final class KvMap<K, V> {
     entries.forEach(
         (key, value) -> mutations.add(new Mutation.Put(format.key(key), format.value(value), 0)));
     return mutations.isEmpty()
-        ? new Commit(kv.readTimestamp(), LogPosition.NONE)
+        ? new Commit(kv.readTimestamp(format.range(), ReadOptions.linearizable()), LogPosition.NONE)
         : kv.write(mutations);
   }
 

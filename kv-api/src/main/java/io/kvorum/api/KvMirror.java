@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * An expiry is no commit, so no watch tells it. The copy knows when its values expire, and removes
  * them when an event shows that the time of the log has come that far.
  *
- * A watch says nothing of a replica that is cut off. So once a second the store is asked for its
- * newest timestamp. When the copy has come that far it is as new as the question was.
+ * A watch says nothing of a replica that is cut off. So once a second the store is asked for
+ * the newest timestamp of the map. When the copy has come that far it is as new as the question was.
  */
 
 /**
@@ -58,6 +58,9 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private static final long FAILED_PAUSE_MILLIS = 1_000;
   private static final long FULL_PAUSE_MILLIS = 10_000;
   private static final int DEMAND = 512;
+
+  /** After this wait a commit may be of another group, while that of the map is quiet. */
+  private static final long NUDGE_MILLIS = 50;
 
   /** Hears of changes. */
   @FunctionalInterface
@@ -197,6 +200,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   public void await(long commitTs, Duration timeout) {
     Given.notNull(timeout, "timeout");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeout.toMillis());
+    long nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(NUDGE_MILLIS);
     synchronized (this) {
       while (timestamp < commitTs || failure != null) {
         entries.checkWhole();
@@ -212,8 +216,15 @@ public final class KvMirror<K, V> implements AutoCloseable {
                   : "the mirror has only come to timestamp " + timestamp + " within " + timeout,
               trouble);
         }
+        if (System.nanoTime() - nudgeAt >= 0
+            && timestamp >= 0
+            && timestamp < commitTs
+            && !isClosed) {
+          nudgeAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FAILED_PAUSE_MILLIS);
+          threads.reach(range(), commitTs);
+        }
         try {
-          wait(left);
+          wait(Math.min(left, NUDGE_MILLIS));
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           throw new UnavailableException("interrupted while waiting for a mirror", e);
@@ -233,6 +244,10 @@ public final class KvMirror<K, V> implements AutoCloseable {
       question = new Question(newest, Math.max(askedNanos - freshNanos, 0) + freshNanos);
       reached(timestamp);
     }
+  }
+
+  KeyRange range() {
+    return map.format().range();
   }
 
   /* Holds the lock. */
@@ -385,7 +400,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
       mustLoad = true; // until it is complete
     }
     long begun = System.nanoTime();
-    long loadedTs = from.kv().readTimestamp();
+    long loadedTs = from.kv().readTimestamp(from.format().range(), ReadOptions.linearizable());
     try (MvccCursor cursor =
         from.kv().openCursor(from.format().range(), false, ReadOptions.at(loadedTs))) {
       synchronized (entries) {

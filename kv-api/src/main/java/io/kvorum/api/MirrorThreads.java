@@ -11,11 +11,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * What the mirrors of one store share: a few threads that load them, and one question a second for
- * the newest timestamp. Each store has its own threads, so one that is cut off holds up no other.
- * Idle threads end. Thread-safe.
+ * the newest timestamp of each map. Each store has its own threads, so one that is cut off holds up
+ * no other. Idle threads end. Thread-safe.
  */
 final class MirrorThreads {
 
@@ -84,10 +85,24 @@ final class MirrorThreads {
   private void ask() {
     growIfStuck();
     long asked = System.nanoTime();
-    CompletableFuture<Void> unused =
-        CompletableFuture.completedFuture(kv)
-            .thenCompose(store -> store.transactAsync(Transaction::readTimestamp))
-            .thenAccept(newest -> members().forEach(one -> one.answered(this, newest, asked)));
+    members().stream()
+        .collect(Collectors.groupingBy(KvMirror::range))
+        .forEach(
+            (range, same) -> {
+              CompletableFuture<Void> unused =
+                  CompletableFuture.completedFuture(kv)
+                      .thenCompose(
+                          store -> store.readTimestampAsync(range, ReadOptions.linearizable()))
+                      .thenAccept(newest -> same.forEach(one -> one.answered(this, newest, asked)));
+            });
+  }
+
+  /**
+   * Has the groups of a range come to a commit of any group. If that fails, the wait for it does.
+   */
+  void reach(KeyRange range, long commitTs) {
+    Future<?> unused =
+        TIMER.submit(() -> kv.readTimestampAsync(range, ReadOptions.atLeast(commitTs)));
   }
 
   /* Listeners run in these threads, and may wait for a mirror whose task is still in the queue. */

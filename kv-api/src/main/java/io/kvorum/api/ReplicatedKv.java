@@ -284,6 +284,24 @@ public interface ReplicatedKv {
         : transact(Transaction::readTimestamp);
   }
 
+  /**
+   * As {@link #readTimestamp(ReadOptions)}, for reads and watches within a range. In a store over
+   * several groups it needs only the groups that hold the range, and says nothing of other keys.
+   */
+  default long readTimestamp(KeyRange range, ReadOptions options) {
+    Given.notNull(range, "range");
+    return readTimestamp(options);
+  }
+
+  /** As {@link #readTimestamp(KeyRange, ReadOptions)}, without waiting. */
+  default CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
+    Given.notNull(range, "range");
+    Given.notNull(options, "options");
+    return options instanceof ReadOptions.At at
+        ? CompletableFuture.completedFuture(at.timestamp())
+        : transactAsync(Transaction::readTimestamp);
+  }
+
   /** The newest value as a stream, linearizable; null when there is none. */
   default @Nullable LargeValue openStream(byte[] key) {
     return openStream(key, ReadOptions.linearizable());

@@ -560,8 +560,9 @@ public final class KvGroups {
    *   <li>{@link ReadOptions#at} shows one moment if the timestamp comes from {@link
    *       ReplicatedKv#readTimestamp()}, a cursor or a page. Another timestamp may show a part of a
    *       transaction over several groups.
-   *   <li>A read over several groups holds up the writes of all groups for as long as a few
-   *       messages take. It needs a leader in each of them.
+   *   <li>A read over several groups needs a leader in each of them, and no other group. If its
+   *       keys keep changing, it holds up the writes of these groups for as long as a few messages
+   *       take. The timestamp of a cursor or a page shows one moment of its range only.
    *   <li>The body of a transaction may see several moments, or miss keys that are being moved, in
    *       a run that is then thrown away. So if no leader can confirm what the body has read, the
    *       call ends with {@link UnavailableException}, and what the body has thrown is attached to

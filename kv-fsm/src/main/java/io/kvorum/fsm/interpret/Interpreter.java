@@ -271,11 +271,15 @@ public final class Interpreter {
       return known;
     }
     long oldest = LogTime.before(now, InterpreterLimits.TRANSACTION_AGE_MILLIS);
-    if (prepare.transaction().startTs() < oldest) {
+    TransactionRequest checked =
+        prepare.isBlind() && FeatureLevel.of(batch) >= Request.BLIND_LEVEL
+            ? prepare.transaction().startingAt(now - 1) // no version is newer
+            : prepare.transaction();
+    if (checked.startTs() < oldest) {
       return new Outcome.StartTooOld(oldest);
     }
-    Outcome refusal = handOvers.ofTransaction(prepare.transaction());
-    refusal = refusal == null ? validation.ofTransaction(prepare.transaction(), now) : refusal;
+    Outcome refusal = handOvers.ofTransaction(checked);
+    refusal = refusal == null ? validation.ofTransaction(checked, now) : refusal;
     if (refusal != null) {
       return refusal;
     }

@@ -32,6 +32,9 @@
  * is absent as assumed; its timestamp does not count. See {@link
  * io.kvorum.fsm.interpret.AssumedWrites}.
  *
+ * <p>From level 3 on, a {@code Prepare} of several groups that has read nothing may start at {@link
+ * io.kvorum.fsm.wire.TransactionRequest#BLIND}. It meets locks, but no conflict.
+ *
  * <p><b>Locks.</b> A prepared transaction holds a lock on each key it writes, on each key it has
  * read, and on each range it has read. Until it ends, the others are refused with {@code Locked}:
  *

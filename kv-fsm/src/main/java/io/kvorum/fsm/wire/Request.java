@@ -40,6 +40,9 @@ public sealed interface Request {
   /** From this level on a transaction may assume the writes of others. */
   int ASSUMED_LEVEL = 3;
 
+  /** From this level on, a {@link Prepare} may start at {@link TransactionRequest#BLIND}. */
+  int BLIND_LEVEL = 3;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -144,7 +147,18 @@ public sealed interface Request {
 
     @Override
     public int level() {
-      return Math.max(isOfSeveral() ? GROUPS_LEVEL : 1, levelOf(transaction));
+      return Math.max(
+          isBlind() ? BLIND_LEVEL : isOfSeveral() ? GROUPS_LEVEL : 1, levelOf(transaction));
+    }
+
+    /** Whether it is a part of a write over several groups that has read nothing. */
+    public boolean isBlind() {
+      return isOfSeveral()
+          && transaction.startTs() == TransactionRequest.BLIND
+          && transaction.readKeys().isEmpty()
+          && transaction.readRanges().isEmpty()
+          && transaction.copies().isEmpty()
+          && transaction.assumed().isEmpty();
     }
 
     /** Whether the transaction has parts in other groups. */

@@ -31,6 +31,9 @@ public record TransactionRequest(
     List<Update> updates,
     List<Mutation> assumed) {
 
+  /** The start of a prepare that has read nothing: it checks no versions, only locks. */
+  public static final long BLIND = Long.MAX_VALUE;
+
   public TransactionRequest {
     mutations = List.copyOf(mutations);
     readKeys = List.copyOf(readKeys);
@@ -65,6 +68,11 @@ public record TransactionRequest(
   public TransactionRequest(
       long startTs, List<Mutation> mutations, List<byte[]> readKeys, List<KeyRange> readRanges) {
     this(startTs, mutations, readKeys, readRanges, List.of());
+  }
+
+  /** The same with another start. */
+  public TransactionRequest startingAt(long ts) {
+    return new TransactionRequest(ts, mutations, readKeys, readRanges, copies, updates, assumed);
   }
 
   /** The same on top of the writes of others, with these mutations and read keys. */

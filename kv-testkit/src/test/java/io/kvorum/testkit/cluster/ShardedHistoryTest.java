@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Routes;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
@@ -51,6 +52,7 @@ class ShardedHistoryTest {
   private static final KeyRange ALL = KeyRange.all();
   private static final long ROUND_MILLIS = 2_000;
   private static final int MOST_ROUNDS = 40;
+  private static final AtomicInteger SCANS = new AtomicInteger();
 
   @TempDir Path dir;
 
@@ -191,6 +193,7 @@ class ShardedHistoryTest {
   void aCommitBelowACommonMomentIsFound() throws Exception {
     homes = Map.of("m", 1, "t", 2);
     clocksApart = 400;
+    reader = ShardedHistoryTest::page;
     planted = () -> request -> request instanceof Request.Clock ? new Request.Clock(0) : request;
     assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
   }
@@ -313,8 +316,13 @@ class ShardedHistoryTest {
     var unused = client.call(lists);
   }
 
+  /* A list has a timestamp for each group, and a page one for all. */
   private static List<KeyValue> scan(KvNode node) {
-    return node.groups().sharded().scan(ALL, 100);
+    return SCANS.incrementAndGet() % 2 == 0 ? page(node) : node.groups().sharded().scan(ALL, 100);
+  }
+
+  private static List<KeyValue> page(KvNode node) {
+    return node.groups().sharded().scanPage(ALL, false, 100, ReadOptions.linearizable()).entries();
   }
 
   private static ListClient.Lists lists(KvNode node, Function<KvNode, List<KeyValue>> reader) {

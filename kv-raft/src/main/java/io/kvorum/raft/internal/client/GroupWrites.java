@@ -274,7 +274,7 @@ public final class GroupWrites {
   }
 
   /** Whether the group is known to have a feature level. */
-  boolean hasLevel(int wanted) {
+  public boolean hasLevel(int wanted) {
     return level.has(wanted);
   }
 

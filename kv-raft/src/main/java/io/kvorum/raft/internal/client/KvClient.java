@@ -44,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -432,12 +433,18 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
       return List.of();
     }
     Deadline deadline = deadline();
-    ReadOptions moment =
-        options instanceof ReadOptions.At
-            ? options
-            : ReadOptions.at(
-                router.call(deadline, routing -> routing.timestampOf(keys, options, deadline)));
-    return new KvClient(router, threads, times, timeout, deadline).getEach(keys, moment);
+    KvClient steps = new KvClient(router, threads, times, timeout, deadline);
+    if (options instanceof ReadOptions.At) {
+      return steps.getEach(keys, options);
+    }
+    List<KeyRange> ranges = keys.stream().map(KeyRange::only).toList();
+    ToLongFunction<byte[]> moment =
+        router.call(deadline, routing -> routing.snapshotOf(ranges, options, deadline));
+    List<KeyValue> found = new ArrayList<>(keys.size());
+    for (byte[] key : keys) {
+      found.addAll(steps.getEach(List.of(key), ReadOptions.at(moment.applyAsLong(key))));
+    }
+    return found;
   }
 
   private List<KeyValue> getEach(Collection<byte[]> keys, ReadOptions moment) {
@@ -446,14 +453,28 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
 
   @Override
   public long readTimestamp(ReadOptions options) {
-    ArgumentChecks.notNull(options, "options");
-    return timestampOfAll(options, deadline());
+    return readTimestamp(KeyRange.all(), options);
   }
 
-  private long timestampOfAll(ReadOptions options, Deadline deadline) {
+  @Override
+  public long readTimestamp(KeyRange range, ReadOptions options) {
+    return timestampOf(range, options, check(range, options));
+  }
+
+  @Override
+  public CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
+    return threads.handOver(findTimestamp(range, options, check(range, options)));
+  }
+
+  private long timestampOf(KeyRange range, ReadOptions options, Deadline deadline) {
+    return await(findTimestamp(range, options, deadline), deadline);
+  }
+
+  private CompletableFuture<Long> findTimestamp(
+      KeyRange range, ReadOptions options, Deadline deadline) {
     return options instanceof ReadOptions.At at
-        ? at.timestamp()
-        : await(router.timestamps().find(options, deadline), deadline);
+        ? CompletableFuture.completedFuture(at.timestamp())
+        : router.timestamps().find(range, options, deadline);
   }
 
   private Deadline check(byte[] key, ReadOptions options) {
@@ -472,19 +493,20 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
 
   @Override
   public List<KeyValue> scan(KeyRange range, int limit, ReadOptions options) {
-    return times.time(Call.SCAN, () -> read(range, false, limit, options).entries());
+    return times.time(Call.SCAN, () -> read(range, false, limit, options, Kind.LIST).entries());
   }
 
   @Override
   public List<KeyValue> reverseScan(KeyRange range, int limit, ReadOptions options) {
-    return times.time(Call.SCAN, () -> read(range, true, limit, options).entries());
+    return times.time(Call.SCAN, () -> read(range, true, limit, options, Kind.LIST).entries());
   }
 
   @Override
   public ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options) {
     return times.time(
         Call.SCAN,
-        () -> page(read(range, reverse, oneMore(limit), options), range, reverse, limit));
+        () ->
+            page(read(range, reverse, oneMore(limit), options, Kind.PAGE), range, reverse, limit));
   }
 
   @Override
@@ -497,14 +519,16 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
   public CompletableFuture<List<KeyValue>> scanAsync(
       KeyRange range, int limit, ReadOptions options) {
     return async(
-        Call.SCAN, () -> readAsync(range, false, limit, options).thenApply(Scanned::entries));
+        Call.SCAN,
+        () -> readAsync(range, false, limit, options, Kind.LIST).thenApply(Scanned::entries));
   }
 
   @Override
   public CompletableFuture<List<KeyValue>> reverseScanAsync(
       KeyRange range, int limit, ReadOptions options) {
     return async(
-        Call.SCAN, () -> readAsync(range, true, limit, options).thenApply(Scanned::entries));
+        Call.SCAN,
+        () -> readAsync(range, true, limit, options, Kind.LIST).thenApply(Scanned::entries));
   }
 
   @Override
@@ -513,7 +537,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
     return async(
         Call.SCAN,
         () ->
-            readAsync(range, reverse, oneMore(limit), options)
+            readAsync(range, reverse, oneMore(limit), options, Kind.PAGE)
                 .thenApply(found -> page(found, range, reverse, limit)));
   }
 
@@ -537,7 +561,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
                 if (pieces.size() == 1) {
                   return pieces.get(0).reads().openCursor(range, reverse, options, deadline);
                 }
-                long ts = timestampOfAll(options, deadline);
+                long ts = timestampOf(range, options, deadline);
                 return new ChainedCursor(
                     ts,
                     inOrder(routing, range, reverse, ts),
@@ -550,7 +574,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
   }
 
   /* Where one group holds the whole range, it answers alone. */
-  private Scanned read(KeyRange range, boolean reverse, int limit, ReadOptions options) {
+  private Scanned read(KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
     Deadline deadline = check(range, options);
     return router.call(
         deadline,
@@ -558,26 +582,44 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
           List<Piece> pieces = routing.pieces(range, options);
           if (pieces.size() == 1) {
             return pieces.get(0).reads().scan(range, reverse, limit, options, deadline);
+          } else if (kind == Kind.PAGE || options instanceof ReadOptions.At) {
+            long ts = timestampOf(range, options, deadline);
+            return new Scanned(
+                scan(inOrder(routing, range, reverse, ts), reverse, limit, key -> ts, deadline),
+                ts);
           }
-          long ts = timestampOfAll(options, deadline);
-          List<KeyValue> found = new ArrayList<>();
-          for (Piece piece : inOrder(routing, range, reverse, ts)) {
-            int left = limit - found.size();
-            if (left > 0) {
-              found.addAll(
-                  piece
-                      .reads()
-                      .scan(piece.keys(), reverse, left, ReadOptions.at(ts), deadline)
-                      .entries());
-            }
-          }
-          return new Scanned(found, ts);
+          ToLongFunction<byte[]> moment = routing.snapshotOf(List.of(range), options, deadline);
+          return new Scanned(scan(inOrder(pieces, reverse), reverse, limit, moment, deadline), 0);
         });
+  }
+
+  /** A page needs one timestamp of all its groups, for its token. A list tells none. */
+  private enum Kind {
+    LIST,
+    PAGE
+  }
+
+  private static List<KeyValue> scan(
+      List<Piece> pieces,
+      boolean reverse,
+      int limit,
+      ToLongFunction<byte[]> moment,
+      Deadline deadline) {
+    List<KeyValue> found = new ArrayList<>();
+    for (Piece piece : pieces) {
+      int left = limit - found.size();
+      if (left > 0) {
+        byte[] start = piece.keys().start();
+        ReadOptions at = ReadOptions.at(moment.applyAsLong(start == null ? NO_BYTES : start));
+        found.addAll(piece.reads().scan(piece.keys(), reverse, left, at, deadline).entries());
+      }
+    }
+    return found;
   }
 
   /* A read over several groups waits for them, which no reader's thread may do. */
   private CompletableFuture<Scanned> readAsync(
-      KeyRange range, boolean reverse, int limit, ReadOptions options) {
+      KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
     Deadline deadline = check(range, options);
     return router.callAsync(
         deadline,
@@ -586,13 +628,18 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
           return pieces.size() == 1
               ? pieces.get(0).reads().scanAsync(range, reverse, limit, options, deadline)
               : CompletableFuture.supplyAsync(
-                  () -> within(deadline).read(range, reverse, limit, options), threads.users());
+                  () -> within(deadline).read(range, reverse, limit, options, kind),
+                  threads.users());
         });
   }
 
   private static List<Piece> inOrder(
       Router.Routing routing, KeyRange range, boolean reverse, long ts) {
-    List<Piece> pieces = new ArrayList<>(routing.pieces(range, ReadOptions.at(ts)));
+    return inOrder(routing.pieces(range, ReadOptions.at(ts)), reverse);
+  }
+
+  private static List<Piece> inOrder(List<Piece> rising, boolean reverse) {
+    List<Piece> pieces = new ArrayList<>(rising);
     if (reverse) {
       Collections.reverse(pieces);
     }

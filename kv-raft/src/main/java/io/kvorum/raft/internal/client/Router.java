@@ -13,11 +13,11 @@ import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.io.InputStream;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Tells a {@link KvClient} which groups hold which keys. Thread-safe. */
@@ -38,8 +38,11 @@ public interface Router {
     /** The same for a range, in the order of the keys. */
     List<Piece> pieces(KeyRange range, ReadOptions options);
 
-    /** One timestamp at which all these keys can be read; waits for it. */
-    long timestampOf(Collection<byte[]> keys, ReadOptions options, Deadline deadline);
+    /**
+     * Waits for one moment of some ranges. The result tells, for a key of them, the timestamp at
+     * which its group shows that moment.
+     */
+    ToLongFunction<byte[]> snapshotOf(List<KeyRange> keys, ReadOptions options, Deadline deadline);
   }
 
   /** Keys of one group. */
@@ -77,7 +80,7 @@ public interface Router {
   /** Whether a write may be sent again after an asynchronous call has returned. */
   boolean resends();
 
-  /** Finds timestamps at which all groups together show one state. */
+  /** Finds one timestamp at which the groups of a range together show one state of it. */
   TimestampSource timestamps();
 
   /** Completes on a thread that must not be held up. */

@@ -20,11 +20,11 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.txn.StoreId;
 import java.io.InputStream;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The constant router: one group holds all keys. */
@@ -151,8 +151,11 @@ public final class SingleGroup implements Router, Router.Routing, Router.Target 
   }
 
   @Override
-  public long timestampOf(Collection<byte[]> keys, ReadOptions options, Deadline deadline) {
-    return Waiting.until(deadline, timestamps().find(options, deadline), UnavailableException::new);
+  public ToLongFunction<byte[]> snapshotOf(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    long ts =
+        Waiting.until(deadline, timestamps().find(options, deadline), UnavailableException::new);
+    return key -> ts;
   }
 
   @Override

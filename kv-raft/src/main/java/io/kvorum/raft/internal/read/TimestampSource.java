@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.read;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Finds the timestamp at which this replica's own store is to be read. */
@@ -18,6 +19,12 @@ public interface TimestampSource {
 
   /** The timestamp for a read of these keys alone. */
   default CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
+    return find(options, deadline);
+  }
+
+  /** The same for several ranges. The caller checks that the group holds them. */
+  default CompletableFuture<Long> find(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
     return find(options, deadline);
   }
 

@@ -304,17 +304,12 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
     @Override
     public List<Share> after(long ts) {
-      return List.of(new Share(commits(), ts));
+      return List.of(new Share("", commits(), ts, RemoteGroup.this::lastCommitTs));
     }
 
     @Override
     public boolean areComplete() {
       return true;
-    }
-
-    @Override
-    public long reached() {
-      return lastCommitTs();
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.ReadProto.Scope;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -19,6 +20,9 @@ import java.util.function.BiConsumer;
  */
 record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, Deadline> before)
     implements TimestampSource {
+
+  /** More are not sent: such a read waits for the locks on all keys of the group. */
+  private static final int MOST_RANGES = 256;
 
   /** Begins a read. */
   ReadProto.Builder read(ReadOptions options, Deadline deadline) {
@@ -39,6 +43,15 @@ record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, D
   @Override
   public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
     return ask(read(options, deadline).setKeys(Protos.range(keys)), deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    ReadProto.Builder read = read(options, deadline);
+    if (keys.size() <= MOST_RANGES) {
+      keys.forEach(range -> read.addRanges(Protos.range(range)));
+    }
+    return ask(read, deadline);
   }
 
   /* A moment of all shards is no timestamp of the group that tells it. */

@@ -25,6 +25,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.watch.CommitReader;
 import io.kvorum.raft.internal.watch.CommitSource;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -127,6 +128,9 @@ public final class ReadCalls implements AutoCloseable {
     Deadline deadline = Dispatcher.deadline(read.getTimeoutMillis());
     if (key != null) {
       return source.find(key, options, deadline);
+    } else if (read.getRangesCount() > 0) {
+      List<KeyRange> ranges = read.getRangesList().stream().map(Protos::range).toList();
+      return source.find(ranges, options, deadline);
     }
     return read.hasKeys()
         ? source.find(Protos.range(read.getKeys()), options, deadline)

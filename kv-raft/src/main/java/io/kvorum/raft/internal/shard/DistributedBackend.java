@@ -19,18 +19,21 @@ import io.kvorum.store.ArgumentChecks;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. A body reads each group at the timestamp that is the newest there when it first
  * touches the group. So it may see states of different moments. If it writes, that does no harm: each
  * group checks what was read in it, and keeps it as it is until all have checked; the transaction
- * happens at that moment. If it writes nothing, has thrown, or knows its timestamp, and has touched
- * more than one group, it runs again at one cut through all of them.
+ * happens at that moment. If it writes nothing or has thrown, its reads are confirmed afterwards, by
+ * the locks on the keys that it has read. If they lie in several groups, it runs again at a snapshot of
+ * these keys. A run that then reads other keys gets a snapshot of their whole groups, so the number of
+ * runs has a bound. A body that asks for its timestamp runs again at one timestamp of all keys.
  */
 
 /** Runs transactions over several groups. */
@@ -55,27 +58,32 @@ final class DistributedBackend
    *
    * @param table where the keys are
    * @param cut the timestamp that it reads at in all groups; 0: the newest in each
-   * @param group the only group for which {@code ts} was confirmed; null: none
+   * @param timestamps at which it reads some of the groups
+   * @param confirmed the keys of which these timestamps show one moment of the call
    */
-  record Start(RouteTable table, long cut, @Nullable String group, long ts) {}
+  record Start(RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed) {
+    Start(RouteTable table, long cut) {
+      this(table, cut, Map.of(), KeySet.NONE);
+    }
+  }
 
   @Override
   public CompletableFuture<Start> begin(Deadline deadline) {
-    return CompletableFuture.completedFuture(new Start(shards.table(), 0, null, 0));
+    return CompletableFuture.completedFuture(new Start(shards.table(), 0));
   }
 
   @Override
   public DistributedTransaction open(Start start, Deadline deadline) {
-    return new DistributedTransaction(start.table().routes(), new Snapshots(start, deadline));
+    return new DistributedTransaction(start.table().routes(), new Reads(start, deadline));
   }
 
-  private final class Snapshots implements DistributedTransaction.Snapshots {
+  private final class Reads implements DistributedTransaction.Snapshots {
 
     private final Start start;
     private final Deadline deadline;
     private final Set<String> confirmed = new HashSet<>();
 
-    Snapshots(Start start, Deadline deadline) {
+    Reads(Start start, Deadline deadline) {
       this.start = start;
       this.deadline = deadline;
     }
@@ -97,11 +105,13 @@ final class DistributedBackend
         ReadOptions at = ReadOptions.at(start.cut());
         return Waiting.until(
             deadline, shard.timestamps().find(at, deadline), UnavailableException::new);
-      } else if (!group.equals(start.group()) && shard.access().isLedHere()) {
+      } else if (start.timestamps().containsKey(group)) {
+        return Snapshots.of(start.timestamps(), group);
+      } else if (shard.access().isLedHere()) {
         return shard.lastCommitTs();
       }
       confirmed.add(group);
-      return group.equals(start.group()) ? start.ts() : newest(shard, deadline);
+      return newest(shard, deadline);
     }
 
     @Override
@@ -115,10 +125,11 @@ final class DistributedBackend
     }
   }
 
+  /* No lock is looked at: the keys are not known yet. */
   private static long newest(Shard shard, Deadline deadline) {
     return Waiting.until(
         deadline,
-        shard.timestamps().find(ReadOptions.linearizable(), deadline),
+        shard.access().timestamps().find(ReadOptions.linearizable(), deadline),
         UnavailableException::new);
   }
 
@@ -131,7 +142,12 @@ final class DistributedBackend
                 !newest.equals(start) || isHeld(run)
                     ? CompletableFuture.completedFuture(newest)
                     : moved(start, deadline),
-            shards.threads().users());
+            shards.threads().users())
+        .exceptionallyCompose(
+            error ->
+                WrongShardException.isReasonOf(error)
+                    ? moved(start, deadline)
+                    : CompletableFuture.failedFuture(error));
   }
 
   private CompletableFuture<Start> newest(
@@ -139,26 +155,60 @@ final class DistributedBackend
     RouteTable table = start.table();
     if (start.cut() != 0) {
       return CompletableFuture.completedFuture(start);
-    } else if (run.isMistaken() || run.parts().size() > 1) {
-      return shards
-          .globalTimestamps()
-          .find(ReadOptions.linearizable(), deadline)
-          .thenApply(ts -> new Start(table, ts, null, 0));
+    } else if (run.isMistaken()) {
+      return cut(deadline);
     }
-    for (Map.Entry<String, OpenTransaction> part : run.parts().entrySet()) { // at most one
-      if (!run.snapshots().isConfirmed(part.getKey())) {
-        return shards
-            .get(part.getKey())
-            .timestamps()
-            .find(ReadOptions.linearizable(), deadline)
-            .thenApply(
-                ts ->
-                    ts == part.getValue().readTimestamp()
-                        ? start
-                        : new Start(table, 0, part.getKey(), ts));
-      }
+    KeySet read =
+        KeySet.of(run.parts().values().stream().flatMap(DistributedBackend::keysRead).toList());
+    if (start.confirmed().containsAll(read)) {
+      return CompletableFuture.completedFuture(start);
     }
-    return CompletableFuture.completedFuture(start);
+    SortedMap<String, KeySet> groups = read.byGroup(table.routes());
+    if (groups.size() == 1 && start.confirmed().isEmpty()) {
+      return newestOfOne(start, run, groups.firstKey(), read, deadline);
+    }
+    KeySet keys =
+        start.confirmed().isEmpty()
+            ? read
+            : read.and(start.confirmed()).wholeGroups(table.routes());
+    return shards
+        .snapshots()
+        .ofEach(table, keys, ReadOptions.linearizable(), deadline)
+        .thenApply(timestamps -> new Start(table, 0, timestamps, keys));
+  }
+
+  /* A run that began at the newest timestamp counts unless a part of a decided transaction was missing. */
+  private CompletableFuture<Start> newestOfOne(
+      Start start, DistributedTransaction run, String group, KeySet read, Deadline deadline) {
+    Shard shard = shards.get(group);
+    long readTs = Objects.requireNonNull(run.parts().get(group)).readTimestamp();
+    boolean wasNewest = run.snapshots().isConfirmed(group);
+    return shard
+        .timestamps()
+        .find(
+            read.ranges(),
+            wasNewest ? ReadOptions.atLeast(readTs) : ReadOptions.linearizable(),
+            deadline)
+        .thenCompose(
+            ts -> {
+              CompletableFuture<Boolean> counts =
+                  wasNewest
+                      ? shards.snapshots().areUnchanged(shard, read, readTs, ts, deadline)
+                      : CompletableFuture.completedFuture(ts == readTs);
+              return counts.thenApply(
+                  yes -> yes ? start : new Start(start.table(), 0, Map.of(group, ts), read));
+            });
+  }
+
+  private CompletableFuture<Start> cut(Deadline deadline) {
+    return new RangeTimestamps(shards)
+        .find(ReadOptions.linearizable(), deadline)
+        .thenApply(ts -> new Start(shards.table(), ts));
+  }
+
+  private static Stream<KeyRange> keysRead(OpenTransaction part) {
+    TransactionRequest read = part.request();
+    return Stream.concat(read.readRanges().stream(), read.readKeys().stream().map(KeyRange::only));
   }
 
   /* Whether each group did hold what was read there. */
@@ -166,11 +216,9 @@ final class DistributedBackend
     return run.parts().entrySet().stream()
         .allMatch(
             part -> {
-              TransactionRequest read = part.getValue().request();
               OwnedRanges held = shards.get(part.getKey()).held();
-              return Stream.concat(
-                      read.readRanges().stream(), read.readKeys().stream().map(KeyRange::only))
-                  .allMatch(keys -> held.areReadable(keys, read.startTs()));
+              long readTs = part.getValue().readTimestamp();
+              return keysRead(part.getValue()).allMatch(keys -> held.areReadable(keys, readTs));
             });
   }
 
@@ -181,11 +229,8 @@ final class DistributedBackend
         .thenCompose(
             table ->
                 start.cut() == 0
-                    ? CompletableFuture.completedFuture(new Start(table, 0, null, 0))
-                    : shards
-                        .globalTimestamps()
-                        .find(ReadOptions.linearizable(), deadline)
-                        .thenApply(ts -> new Start(table, ts, null, 0)));
+                    ? CompletableFuture.completedFuture(new Start(table, 0))
+                    : cut(deadline));
   }
 
   /* Two groups may have shown two moments, and one may have had nothing left of keys that moved. */
@@ -202,7 +247,7 @@ final class DistributedBackend
   @Override
   public Start at(byte[] key, long readTs) {
     RouteTable table = shards.table();
-    return new Start(table, 0, table.routes().groupOf(key), readTs);
+    return new Start(table, 0, Map.of(table.routes().groupOf(key), readTs), KeySet.NONE);
   }
 
   @Override
@@ -231,7 +276,10 @@ final class DistributedBackend
               }
             });
     if (parts.size() > 1) {
-      return orMoved(new TwoPhaseCommit(parts, deadline).submit());
+      boolean isBlind =
+          run.snapshots().ofAll() == 0
+              && parts.values().stream().allMatch(part -> keysRead(part).findAny().isEmpty());
+      return orMoved(new TwoPhaseCommit(parts, isBlind, deadline).submit());
     }
     Map.Entry<Shard, OpenTransaction> part = parts.entrySet().iterator().next();
     Shard shard = part.getKey();

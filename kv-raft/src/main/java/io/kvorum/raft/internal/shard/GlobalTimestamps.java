@@ -7,8 +7,6 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.BarrierCalls;
 import io.kvorum.raft.internal.read.SharedRounds;
 import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.runtime.Backoff;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
@@ -16,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -35,13 +32,12 @@ import org.jspecify.annotations.Nullable;
  */
 
 /**
- * Finds timestamps at which all groups together show one state. All reads that wait share a round.
- * Thread-safe; never blocks.
+ * Finds timestamps up to which a backup takes the logs of all groups, also of those that hold no
+ * keys. Reads use {@link Snapshots}. Thread-safe; never blocks.
  */
 final class GlobalTimestamps implements TimestampSource {
 
   private static final Duration ROUND = Duration.ofSeconds(5);
-  private static final Backoff BACKOFF = Backoff.ofMillis(5, 200);
 
   private final Supplier<List<Shard>> shards;
   private final Function<Deadline, CompletableFuture<Integer>> groups;
@@ -72,33 +68,7 @@ final class GlobalTimestamps implements TimestampSource {
     if (options instanceof ReadOptions.At at) {
       return CompletableFuture.completedFuture(at.timestamp());
     }
-    CompletableFuture<Long> found = new CompletableFuture<>();
-    attempt(found, deadline, 0);
-    return found;
-  }
-
-  private void attempt(CompletableFuture<Long> found, Deadline deadline, int retries) {
-    CompletableFuture<Void> unused =
-        rounds
-            .ask()
-            .copy() // others wait for the same answer
-            .orTimeout(deadline.remainingMillis() + 1, TimeUnit.MILLISECONDS)
-            .handle(
-                (ts, error) -> {
-                  if (error == null) {
-                    found.complete(ts);
-                  } else if (!scheduler.retry(
-                      BACKOFF, retries, deadline, () -> attempt(found, deadline, retries + 1))) {
-                    found.completeExceptionally(late(CompletionCause.of(error)));
-                  }
-                  return null;
-                });
-  }
-
-  private static UnavailableException late(Throwable why) {
-    return new UnavailableException(
-        "the groups could not be read together before the deadline: " + CompletionCause.reason(why),
-        why);
+    return RetriedRounds.ask(rounds, scheduler, deadline);
   }
 
   /** A pause of one of the groups. */

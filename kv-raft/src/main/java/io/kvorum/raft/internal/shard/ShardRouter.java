@@ -15,7 +15,6 @@ import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.client.StoreLeases;
 import io.kvorum.raft.internal.client.Transactions;
-import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -23,8 +22,8 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.watch.Subscriptions;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
@@ -94,7 +93,7 @@ public final class ShardRouter implements Router {
 
   @Override
   public TimestampSource timestamps() {
-    return shards.globalTimestamps();
+    return new RangeTimestamps(shards);
   }
 
   @Override
@@ -181,24 +180,14 @@ public final class ShardRouter implements Router {
     }
 
     @Override
-    public long timestampOf(Collection<byte[]> keys, ReadOptions options, Deadline deadline) {
-      List<String> groups =
-          keys.stream().map(key -> table.routes().groupOf(key)).distinct().toList();
-      if (groups.size() > 1) {
-        return Waiting.until(
-            deadline, timestamps().find(options, deadline), UnavailableException::new);
-      }
-      Shard shard = shards.get(groups.get(0));
-      long ts =
+    public ToLongFunction<byte[]> snapshotOf(
+        List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+      Map<String, Long> timestamps =
           Waiting.until(
-              deadline, shard.timestamps().find(options, deadline), UnavailableException::new);
-      if (!shard
-          .held()
-          .areReadable(
-              keys.stream().map(KeyRange::only).toList(), ts, shard.access().store(deadline))) {
-        throw WrongShardException.forCaller();
-      }
-      return ts;
+              deadline,
+              shards.snapshots().ofEach(table, KeySet.of(keys), options, deadline),
+              UnavailableException::new);
+      return key -> Snapshots.of(timestamps, table.routes().groupOf(key));
     }
   }
 }

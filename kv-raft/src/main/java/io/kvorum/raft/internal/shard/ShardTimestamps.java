@@ -8,16 +8,18 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.client.BarrierCalls;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -28,20 +30,20 @@ import org.jspecify.annotations.Nullable;
  * before the read began was prepared here before that, so it is one of the two.
  *
  * First the locks of what is read, then the time of the last such commit: a part that is in neither was
- * there at ts. If that time is above ts, a newer timestamp is asked for. Of the parts that are prepared,
+ * there at ts. If that time is above ts, the read takes the newest timestamp that is applied here. Of the parts that are prepared,
  * those that are decided are committed now, and the others have not happened yet.
  */
 
 /** Finds timestamps at which no decided transaction is missing. Thread-safe; never blocks. */
 final class ShardTimestamps implements TimestampSource {
 
-  /** After so many timestamps that were too old, only a pause of all groups helps. */
+  /** After so many timestamps that were too old, the group's writes are held up. */
   private static final int MOST_PASSES = 16;
 
   private final GroupClient group;
   private final @Nullable OwnedRanges held;
   private final LockResolver lockResolver;
-  private final TimestampSource globalTimestamps;
+
   private final BiFunction<Long, Deadline, CompletableFuture<?>> whenAnyHas;
   private final Executor readers;
 
@@ -53,25 +55,29 @@ final class ShardTimestamps implements TimestampSource {
       GroupClient group,
       @Nullable OwnedRanges held,
       LockResolver lockResolver,
-      TimestampSource globalTimestamps,
       BiFunction<Long, Deadline, CompletableFuture<?>> whenAnyHas,
       Executor readers) {
     this.group = group;
     this.held = held;
     this.lockResolver = lockResolver;
-    this.globalTimestamps = globalTimestamps;
+
     this.whenAnyHas = whenAnyHas;
     this.readers = readers;
   }
 
   @Override
   public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
-    return new Search(KeyRange::all, options, deadline).next();
+    return find(List.of(KeyRange.all()), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    return new Search(keys, options, deadline).run();
   }
 
   @Override
   public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return ofHeld(keys, new Search(() -> keys, options, deadline).next());
+    return ofHeld(keys, find(List.of(keys), options, deadline));
   }
 
   @Override
@@ -124,24 +130,20 @@ final class ShardTimestamps implements TimestampSource {
   /** One read that looks for its timestamp. */
   private final class Search {
 
-    private final Supplier<KeyRange> keys; // needed only while transactions are prepared
+    private final List<KeyRange> keys;
     private final ReadOptions options;
     private final Deadline deadline;
     private int passes;
 
-    Search(Supplier<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    Search(List<KeyRange> keys, ReadOptions options, Deadline deadline) {
       this.keys = keys;
       this.options = options;
       this.deadline = deadline;
     }
 
-    CompletableFuture<Long> next() {
+    CompletableFuture<Long> run() {
       if (options instanceof ReadOptions.At at) {
         return reached(at.timestamp(), options, deadline);
-      } else if (++passes > MOST_PASSES) {
-        return globalTimestamps
-            .find(options, deadline)
-            .thenCompose(ts -> reached(ts, ReadOptions.at(ts), deadline));
       }
       CompletableFuture<Long> found =
           options instanceof ReadOptions.AtLeast atLeast
@@ -158,7 +160,7 @@ final class ShardTimestamps implements TimestampSource {
       } else if (now.prepared() == 0) {
         return CompletableFuture.completedFuture(ts);
       }
-      return CompletableFuture.supplyAsync(() -> StateReads.writersIn(store, keys.get()), readers)
+      return CompletableFuture.supplyAsync(() -> writers(store), readers)
           .thenCompose(
               writers -> {
                 long last = StateReads.twoPhases(store).lastCommitTs();
@@ -167,12 +169,39 @@ final class ShardTimestamps implements TimestampSource {
           .thenCompose(last -> last > ts ? after(last) : CompletableFuture.completedFuture(ts));
     }
 
+    private Set<TransactionId> writers(StoreReader store) {
+      Set<TransactionId> writers = new HashSet<>();
+      keys.forEach(range -> writers.addAll(StateReads.writersIn(store, range)));
+      return writers;
+    }
+
     /* Goes on once the commit that was missing can be read here. */
     private CompletableFuture<Long> after(long commitTs) {
       return group
           .timestamps()
           .find(ReadOptions.atLeast(commitTs), deadline)
-          .thenComposeAsync(reached -> next(), readers);
+          .thenComposeAsync(this::again, readers);
+    }
+
+    private CompletableFuture<Long> again(long ts) {
+      if (deadline.hasPassed()) {
+        throw new UnavailableException(
+            "transactions over several groups have changed the keys until the deadline", null);
+      }
+      return ++passes == MOST_PASSES ? paused() : settled(ts);
+    }
+
+    /* No further part is prepared meanwhile, so the search ends. Without the pause it only goes on. */
+    private CompletableFuture<Long> paused() {
+      BarrierCalls calls = group.pauses();
+      CompletableFuture<BarrierCalls.Pause> pause = calls.pause();
+      return pause
+          .handle((begun, error) -> group.lastCommitTs())
+          .thenComposeAsync(this::settled, readers)
+          .whenComplete(
+              (ts, error) -> {
+                CompletableFuture<Void> unused = pause.thenCompose(calls::resume);
+              });
     }
 
     /* When the last of them was committed here; 0: none was. */

@@ -132,9 +132,9 @@ public final class Sharding {
     return (scope == ReadProto.Scope.SHARD ? shard.reads() : shard.past()).timestamps();
   }
 
-  /** Finds moments of all groups, for clients. */
+  /** Finds moments of the groups that hold a range, for clients. */
   public TimestampSource timestampsOfAll() {
-    return shards.globalTimestamps();
+    return router.timestamps();
   }
 
   /** Whether a majority of a group's replicas answers, wherever they are. */

@@ -40,6 +40,7 @@ final class Shards implements AutoCloseable {
   private final Map<String, Shard> known = new ConcurrentHashMap<>();
   private final Map<String, RemoteGroup> far = new ConcurrentHashMap<>();
   private final TimestampSource globalTimestamps;
+  private final Snapshots snapshots;
 
   /**
    * @param first the group that holds the catalog
@@ -66,10 +67,13 @@ final class Shards implements AutoCloseable {
             new DistributedBackend(this, first.transactions().storeId().sharded()),
             threads,
             first.observation().counts());
-    this.globalTimestamps =
-        first.group() instanceof RemoteGroup nodes // a client may not hold up writes itself
-            ? nodes.reads(ReadProto.Scope.ALL_SHARDS, (options, deadline) -> {}).timestamps()
-            : new GlobalTimestamps(this::all, this::count, lockResolver, scheduler);
+    this.globalTimestamps = new GlobalTimestamps(this::all, this::count, lockResolver, scheduler);
+    this.snapshots =
+        new Snapshots(
+            this,
+            first.group() instanceof RemoteGroup nodes
+                ? nodes.reads(ReadProto.Scope.ALL_SHARDS, (options, deadline) -> {}).timestamps()
+                : null);
   }
 
   /** Finishes what nodes have left behind that are gone. */
@@ -146,9 +150,7 @@ final class Shards implements AutoCloseable {
     }
     return group
         .reads()
-        .with(
-            new ShardTimestamps(
-                group, owned, lockResolver, globalTimestamps, this::whenAnyHas, threads.readers()));
+        .with(new ShardTimestamps(group, owned, lockResolver, this::whenAnyHas, threads.readers()));
   }
 
   /* The timestamp of a read may come from another group, while nobody writes to this one. */
@@ -216,6 +218,11 @@ final class Shards implements AutoCloseable {
     return transactions;
   }
 
+  Snapshots snapshots() {
+    return snapshots;
+  }
+
+  /** For backups. */
   TimestampSource globalTimestamps() {
     return globalTimestamps;
   }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.shard;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.OutcomeUnknownException;
@@ -15,8 +16,10 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.WriteResults;
+import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -27,6 +30,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -56,7 +61,14 @@ final class TwoPhaseCommit {
   /** In this time a group ends many transactions. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
 
+  /** How long a transaction that holds locks waits for those of others. */
+  private static final long LOCK_WAIT_MILLIS = 500;
+
+  private static final Backoff BACKOFF = Backoff.ofMillis(1, 16);
+
   private final Map<Shard, OpenTransaction> parts;
+  private final boolean isBlind;
+  private final Deadline waitEnd;
   private final Shard coordinator;
   private final TransactionId id;
   private final Deadline deadline;
@@ -70,9 +82,12 @@ final class TwoPhaseCommit {
   private boolean givenUp;
 
   /**
-   * @param parts at least two, one of which writes
+   * @param parts at least two, one of which writes; in the order of the names of their groups
+   * @param isBlind whether the body has learned nothing of the store
    */
-  TwoPhaseCommit(Map<Shard, OpenTransaction> parts, Deadline deadline) {
+  TwoPhaseCommit(Map<Shard, OpenTransaction> parts, boolean isBlind, Deadline deadline) {
+    this.isBlind = isBlind;
+    this.waitEnd = deadline.atMost(LOCK_WAIT_MILLIS);
     this.parts = new LinkedHashMap<>(parts);
     this.coordinator =
         parts.entrySet().stream()
@@ -114,24 +129,59 @@ final class TwoPhaseCommit {
 
   /* Completes with the first refusal; null if there is none. */
   private CompletableFuture<@Nullable Throwable> prepare() {
+    return prepare(List.copyOf(parts.keySet()), 0);
+  }
+
+  /*
+   * Prepares these parts at once. The transaction waits for a lock only while it holds all earlier
+   * groups and no later one. All transactions have the same order of groups, so none waits in a circle,
+   * and of two that meet, the one that has the first common group goes on.
+   */
+  private CompletableFuture<@Nullable Throwable> prepare(List<Shard> open, int retries) {
+    List<CompletableFuture<Optional<Throwable>>> answers =
+        open.stream().map(this::prepare).toList();
+    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+        .<@Nullable Throwable>thenCompose(
+            all -> {
+              List<Optional<Throwable>> refusals =
+                  answers.stream().map(CompletableFuture::join).toList();
+              int first = (int) refusals.stream().takeWhile(Optional::isEmpty).count();
+              if (first == open.size()) {
+                return CompletableFuture.<@Nullable Throwable>completedFuture(null);
+              }
+              Throwable refusal = refusals.get(first).orElseThrow();
+              List<Shard> rest = open.subList(first, open.size());
+              boolean waits =
+                  rest.size() < parts.size()
+                      && refusals.stream()
+                          .skip(first)
+                          .allMatch(one -> one.orElse(null) instanceof KeyLockedException);
+              CompletableFuture<Boolean> paused = new CompletableFuture<>();
+              return waits
+                      && coordinator
+                          .scheduler()
+                          .retry(BACKOFF, retries, waitEnd, () -> paused.complete(true))
+                  ? paused
+                      .completeOnTimeout(
+                          false, LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS) // the timer has closed
+                      .<@Nullable Throwable>thenCompose(over -> prepare(rest, retries + 1))
+                  : CompletableFuture.<@Nullable Throwable>completedFuture(refusal);
+            });
+  }
+
+  private CompletableFuture<Optional<Throwable>> prepare(Shard shard) {
+    TransactionRequest part = Objects.requireNonNull(parts.get(shard)).request();
+    if (isBlind && shard.writes().hasLevel(Request.BLIND_LEVEL)) {
+      part = part.startingAt(TransactionRequest.BLIND);
+    }
     List<Long> participants =
         parts.keySet().stream().filter(this::isParticipant).map(Shard::number).toList();
-    CompletableFuture<@Nullable Throwable> refusal = CompletableFuture.completedFuture(null);
-    for (Map.Entry<Shard, OpenTransaction> part : parts.entrySet()) {
-      boolean isParticipant = isParticipant(part.getKey());
-      Request prepare =
-          new Request.Prepare(
-              id,
-              part.getValue().request(),
-              isParticipant ? 0 : LOCK.toMillis(),
-              isParticipant ? List.of() : participants);
-      refusal =
-          refusal.thenCombine(
-              prepare(part.getKey(), prepare)
-                  .handle((reply, error) -> refusal(part.getKey(), reply, error)),
-              (first, second) -> first == null ? second : first);
-    }
-    return refusal;
+    Request prepare =
+        isParticipant(shard)
+            ? new Request.Prepare(id, part, 0)
+            : new Request.Prepare(id, part, LOCK.toMillis(), participants);
+    return prepare(shard, prepare)
+        .handle((reply, error) -> Optional.ofNullable(refusal(shard, reply, error)));
   }
 
   private CompletableFuture<Reply> prepare(Shard shard, Request prepare) {

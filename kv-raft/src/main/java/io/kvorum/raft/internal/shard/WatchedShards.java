@@ -2,11 +2,14 @@
 package io.kvorum.raft.internal.shard;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.StoreReader;
+import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.watch.WatchedGroups;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -23,6 +26,7 @@ final class WatchedShards implements WatchedGroups {
   private final KeyRange range;
   private List<Shard> watched = List.of();
   private List<Long> stamps = List.of();
+  private long movedAt; // when keys of the range last came to a group
 
   WatchedShards(Shards shards, KeyRange range) {
     this.shards = shards;
@@ -40,11 +44,12 @@ final class WatchedShards implements WatchedGroups {
             (group, afterTs) -> {
               Shard shard = shards.get(group);
               writers.add(shard);
-              shares.add(new Share(shard.access().commits(), afterTs));
+              shares.add(new Share(group, shard.access().commits(), afterTs, shard::lastCommitTs));
             });
     stamps = stampsOf(writers); // before the look at what they hold
     boolean isKnown = table.parts(range).stream().allMatch(part -> isHeld(table, part));
     watched = isKnown ? writers : List.of();
+    movedAt = table.isUnchangedSince(ts) ? 0 : table.since(range);
     if (!isKnown) {
       Object unused = shards.catalog().newest(Deadline.after(TIMEOUT));
     }
@@ -68,8 +73,36 @@ final class WatchedShards implements WatchedGroups {
   }
 
   @Override
-  public long reached() {
-    return new ResolvedTimestamp(watched, shards.scheduler()).reached();
+  public CompletableFuture<Long> whenMore(
+      long position, Map<String, Long> read, boolean tellsProgress) {
+    if (watched.size() <= 1 || movedAt > position) { // the former group is left behind
+      return whenReached(Math.max(position + 1, watched.size() <= 1 ? 0 : movedAt));
+    } else if (tellsProgress && watched.stream().anyMatch(shard -> hasPassed(shard, position))) {
+      return whenReached(position + 1);
+    }
+    List<CompletableFuture<Long>> each =
+        watched.stream()
+            .map(
+                shard ->
+                    shard
+                        .access()
+                        .awaitTimestamp(
+                            Math.max(position, read.getOrDefault(shard.name(), 0L)) + 1))
+            .toList();
+    CompletableFuture<Long> any =
+        CompletableFuture.anyOf(each.toArray(CompletableFuture<?>[]::new))
+            .thenApply(first -> position);
+    CompletableFuture<Long> unused =
+        any.whenComplete((value, error) -> each.forEach(one -> one.cancel(false)));
+    return any;
+  }
+
+  /* Time that only passes is no progress, or idle groups would overtake each other for ever. */
+  private static boolean hasPassed(Shard shard, long position) {
+    StoreReader store = shard.store();
+    return shard.lastCommitTs() > position
+        && (!RecordedCommit.above(store, position, 1).commits().isEmpty()
+            || store.minRetainedTs() > position);
   }
 
   @Override

@@ -12,16 +12,19 @@
  *   <li><b>Transactions</b> over several groups are prepared in each, decided in one, and committed
  *       in the others, see {@link io.kvorum.raft.internal.shard.TwoPhaseCommit}. One in a single
  *       group is a single entry of its log.
- *   <li><b>Cuts.</b> A read over several groups reads them at a timestamp that is one moment for
- *       all, see {@link io.kvorum.raft.internal.shard.GlobalTimestamps}.
+ *   <li><b>Snapshots.</b> A read over several groups asks each of them twice, and counts if its
+ *       keys have not changed in between, see {@link io.kvorum.raft.internal.shard.Snapshots}. A
+ *       backup takes a cut: one timestamp of all groups, see {@link
+ *       io.kvorum.raft.internal.shard.GlobalTimestamps}.
  * </ul>
  *
  * <p>Why that is strictly serializable. A transaction that writes in several groups happens when
  * its last part is prepared: at that moment all that it has read is as it was, its locks keep that
  * so until each part has ended, and nobody has seen any of it. It counts from its decision, which
  * comes later. A read of one group that could miss a decided transaction commits its part first,
- * see {@link io.kvorum.raft.internal.shard.ShardTimestamps}. A cut is a moment at which no group
- * writes; what was decided before it is committed everywhere before the cut gets its timestamp.
+ * see {@link io.kvorum.raft.internal.shard.ShardTimestamps}. A snapshot shows values that all its
+ * keys had at one moment of the call. A cut is a moment at which no group writes; what was decided
+ * before it is committed everywhere before the cut gets its timestamp.
  *
  * <p><b>Keys that move.</b> {@link io.kvorum.raft.internal.shard.MigrationScheduler} has the
  * catalog say what is to be moved, and brings it over in pieces, see {@link
@@ -50,7 +53,8 @@
  *   <li>G1. A part is committed only if the transaction is decided, and each part of a decided one
  *       is committed in the end.
  *   <li>G2. Who has seen one part of a transaction sees all others in every later read.
- *   <li>G3. No commit of any group lands at or below a cut after it was handed out.
+ *   <li>G3. No commit of any group lands at or below a cut after it was handed out, and none of a
+ *       group that is read at or below a snapshot.
  *   <li>G4. A transaction whose node is gone ends within about fifteen seconds.
  *   <li>G5. At each moment at most one group accepts writes of a key, and whatever was committed in
  *       the group that held it before stands in the one that holds it now.

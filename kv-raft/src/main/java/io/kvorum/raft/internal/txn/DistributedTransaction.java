@@ -37,7 +37,7 @@ public final class DistributedTransaction implements Transaction, TransactionVie
     /** The timestamp that it reads at in a group that it has not touched so far; may wait. */
     long begin(String group);
 
-    /** Whether {@link #begin} has found the newest timestamp of a group, for certain. */
+    /** Whether {@link #begin} has found a linearizable timestamp of a group. */
     boolean isConfirmed(String group);
 
     /** The timestamp that it reads at in all groups; 0: it reads them at different ones. */

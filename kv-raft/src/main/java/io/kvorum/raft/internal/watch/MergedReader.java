@@ -5,7 +5,10 @@ import io.kvorum.api.Change;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,10 +19,12 @@ final class MergedReader implements CommitReader {
 
   /** A group's own reader, and its next event. */
   private static final class Source {
+    final String group;
     final CommitReader reader;
     @Nullable CommitEvent next;
 
-    Source(CommitReader reader) {
+    Source(String group, CommitReader reader) {
+      this.group = group;
       this.reader = reader;
     }
 
@@ -34,6 +39,15 @@ final class MergedReader implements CommitReader {
   private final long startTs;
   private List<Source> sources = List.of();
   private long position;
+
+  /**
+   * Up to where each group has nothing more to hand out. A quiet group holds only the position
+   * back.
+   */
+  private final Map<String, Long> read = new HashMap<>();
+
+  /** The timestamp of the first event that waits for other groups; 0: none does. */
+  private long heldBack;
 
   MergedReader(WatchedGroups groups, KeyRange range, long afterTs) {
     this.groups = groups;
@@ -57,6 +71,7 @@ final class MergedReader implements CommitReader {
         source.next = source.reader.next(wanted);
       }
     }
+    heldBack = 0;
     if (!groups.areComplete()) { // after the pages: what they lack was committed later
       release();
       return null;
@@ -68,16 +83,28 @@ final class MergedReader implements CommitReader {
       if (event != null && event.commitTs() == known) {
         changes.addAll(event.changes());
         source.next = null;
+      } else if (event != null) {
+        heldBack = heldBack == 0 ? event.commitTs() : Math.min(heldBack, event.commitTs());
       }
+      read.put(source.group, source.next == null ? source.reader.position() : source.knownTo() - 1);
     }
     position = Math.max(position, known);
     return changes.isEmpty() ? null : new CommitEvent(known, changes);
   }
 
+  /** Completes once there may be more to hand out. */
+  CompletableFuture<Long> whenMore(boolean tellsProgress) {
+    return heldBack == 0
+        ? groups.whenMore(position, read, tellsProgress)
+        : groups.whenReached(heldBack);
+  }
+
   /* A group that took its keys after the start has no say on the start. */
   private Source open(WatchedGroups.Share share) {
     long checked = share.afterTs() == startTs ? startTs : 0;
-    return new Source(share.commits().open(range, share.afterTs(), checked, groups::reached));
+    long afterTs = Math.max(share.afterTs(), read.getOrDefault(share.group(), 0L));
+    return new Source(
+        share.group(), share.commits().open(range, afterTs, checked, share.reached()));
   }
 
   /** Whether a group must come further before anything can be handed out. */

@@ -53,11 +53,11 @@ public class Subscriptions {
       long afterTs,
       @Nullable Duration progressEvery) {
     return subscriber -> {
-      WatchedGroups watched = groups.get();
+      MergedReader reader = new MergedReader(groups.get(), range, afterTs);
       subscribe(
           Objects.requireNonNull(subscriber, "subscriber"),
-          new MergedReader(watched, range, afterTs),
-          watched::whenReached,
+          reader,
+          next -> reader.whenMore(progressEvery != null),
           new ProgressTimer(progressEvery, afterTs, Ticker.SYSTEM::nanos));
     };
   }

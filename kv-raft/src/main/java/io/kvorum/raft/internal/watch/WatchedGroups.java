@@ -2,13 +2,20 @@
 package io.kvorum.raft.internal.watch;
 
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /** The groups in which a range is watched. They may change while it is. For one watch. */
 public interface WatchedGroups {
 
-  /** The commits of a group, and the timestamp after which it may have commits for the watch. */
-  record Share(CommitSource commits, long afterTs) {}
+  /**
+   * The commits of a group.
+   *
+   * @param afterTs after this timestamp it may have commits for the watch
+   * @param reached a timestamp that it has come to for certain
+   */
+  record Share(String group, CommitSource commits, long afterTs, LongSupplier reached) {}
 
   /**
    * The shares of all groups that may have commits of the range above a timestamp; empty if that
@@ -19,8 +26,17 @@ public interface WatchedGroups {
   /** Whether the groups that were named last have had all commits of the range until now. */
   boolean areComplete();
 
-  /** The highest timestamp that all of them have come to. */
-  long reached();
+  /**
+   * Completes once a watch that holds no event back has more to read.
+   *
+   * @param position it has handed out everything up to here
+   * @param read how far it has read some of the groups
+   * @param tellsProgress whether its subscriber wants the position to follow all commits
+   */
+  default CompletableFuture<Long> whenMore(
+      long position, Map<String, Long> read, boolean tellsProgress) {
+    return whenReached(position + 1);
+  }
 
   /** Completes once all groups have come to a timestamp, or when it is time to ask again. */
   CompletableFuture<Long> whenReached(long ts);
