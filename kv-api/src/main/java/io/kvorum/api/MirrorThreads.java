@@ -101,8 +101,10 @@ final class MirrorThreads {
    * Has the groups of a range come to a commit of any group. If that fails, the wait for it does.
    */
   void reach(KeyRange range, long commitTs) {
-    Future<?> unused =
-        TIMER.submit(() -> kv.readTimestampAsync(range, ReadOptions.atLeast(commitTs)));
+    TIMER.execute(
+        () -> {
+          Future<Long> unused = kv.readTimestampAsync(range, ReadOptions.atLeast(commitTs));
+        });
   }
 
   /* Listeners run in these threads, and may wait for a mirror whose task is still in the queue. */
