@@ -4,11 +4,10 @@ package io.kvorum.raft.internal.shard;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
+import io.kvorum.raft.internal.placement.PlacementPlan;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -133,8 +132,8 @@ final class LeaderBalancer {
   /* To the member that leads the fewest, or to the next one if that fails. */
   private boolean isMoved(Led group) {
     while (true) {
-      String idlest = Collections.min(group.able, Comparator.comparingInt(this::led));
-      if (led(group.leader) - led(idlest) <= 1) {
+      String idlest = PlacementPlan.idlerLeader(group.leader, group.able, this::led).orElse(null);
+      if (idlest == null) {
         return false;
       }
       try {

@@ -1,0 +1,347 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.placement;
+
+import io.kvorum.raft.internal.placement.Layout.Group;
+import io.kvorum.raft.internal.placement.Layout.Node;
+import io.kvorum.raft.internal.placement.Layout.Presence;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+
+/**
+ * The next steps towards the wanted placement, as a pure function of a {@link Layout}.
+ *
+ * <ol>
+ *   <li>A group gets one step at a time, and none without a quorum.
+ *   <li>A voter that runs is removed only when the wanted number of others have caught up.
+ *   <li>A lost voter is removed only when its successor has caught up.
+ *   <li>A node that is away but not lost causes no copy and no removal.
+ *   <li>At most {@value #MOST_COPIES} copies are under way, and one to each node.
+ * </ol>
+ */
+public final class PlacementPlan {
+
+  /** Copies of further groups that may be under way at once. */
+  public static final int MOST_COPIES = 4;
+
+  private static final int MOST_TRANSFERS = 4;
+
+  /* kv-2 before kv-10: a deployment that shrinks takes the highest numbers away. */
+  private static final Comparator<String> BY_NAME =
+      Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
+
+  private final Layout layout;
+  private final List<Step> steps = new ArrayList<>();
+  private final Set<String> changing = new HashSet<>();
+  private final Set<String> receiving = new HashSet<>();
+
+  /* Replicas of further groups on each node, once the changes under way have ended. */
+  private final Map<String, Integer> loads = new HashMap<>();
+
+  /* The voter that each group is to lose; the loads leave it out. */
+  private final Map<String, String> surpluses = new HashMap<>();
+
+  private PlacementPlan(Layout layout) {
+    this.layout = layout;
+  }
+
+  /** The steps to take now, in this order; empty when nothing can be improved. */
+  public static List<Step> next(Layout layout) {
+    PlacementPlan plan = new PlacementPlan(layout);
+    plan.countLoads();
+    plan.placeFirst();
+    layout.groups().forEach(plan::finishChange);
+    layout.groups().stream().sorted(Comparator.comparingInt(Group::healthy)).forEach(plan::repair);
+    if (plan.isCalm()) {
+      layout.groups().forEach(plan::spread);
+      plan.spreadLeaders();
+    }
+    plan.forgetLost();
+    return List.copyOf(plan.steps);
+  }
+
+  /** The nodes on which a new group begins; fewer than wanted if no more take replicas. */
+  public static Set<String> founders(Layout layout) {
+    PlacementPlan plan = new PlacementPlan(layout);
+    plan.countLoads();
+    Set<String> chosen = new TreeSet<>();
+    Group group = new Group("new", chosen, Set.of(), null, null);
+    for (int i = 0; i < layout.replicas(); i++) {
+      plan.successor(group).ifPresent(chosen::add);
+    }
+    return chosen;
+  }
+
+  /**
+   * Whether a node may delete its copy of a group: the wanted number of others have all data. A
+   * node that is to get a new copy may drop its outdated one as soon as a quorum has.
+   */
+  public static boolean mayDiscard(Group group, String node, int replicas) {
+    return !group.voters().contains(node)
+        && group.hasQuorum()
+        && (group.healthy() >= replicas || node.equals(group.incoming()));
+  }
+
+  /** The member that should take leadership over: one that leads at least two groups fewer. */
+  public static Optional<String> idlerLeader(
+      String leader, Collection<String> able, ToIntFunction<String> led) {
+    return able.stream()
+        .min(Comparator.comparingInt(led))
+        .filter(idlest -> led.applyAsInt(leader) - led.applyAsInt(idlest) > 1);
+  }
+
+  private void countLoads() {
+    for (Group group : layout.groups()) {
+      future(group).forEach(node -> loads.merge(node, 1, Integer::sum));
+    }
+    for (Group group : layout.groups()) {
+      if (group.incoming() != null) {
+        receiving.add(group.incoming());
+      }
+      if (future(group).size() > layout.replicas()) {
+        String surplus = surplus(group, future(group));
+        surpluses.put(group.name(), surplus);
+        loads.merge(surplus, -1, Integer::sum);
+      }
+    }
+  }
+
+  private static Set<String> future(Group group) {
+    return group.incoming() == null ? group.voters() : with(group.voters(), group.incoming());
+  }
+
+  private void placeFirst() {
+    Group first = layout.first();
+    if (!first.hasQuorum()) {
+      return;
+    }
+    if (first.voters().size() > layout.replicas()) {
+      shrink(first);
+    } else if (lacksVoters(first)) {
+      // Its learner has the data already. With the lost voter gone first, the change that adds
+      // the learner does not depend on the learner's vote.
+      Optional<String> lost = first.voters().stream().filter(this::isLost).max(BY_NAME);
+      successor(first)
+          .ifPresent(
+              node ->
+                  take(
+                      lost.isPresent() ? Step.Kind.REMOVE : Step.Kind.ADD,
+                      first,
+                      lost.orElse(node)));
+    } else if (isCalm()) {
+      improvement(first).ifPresent(node -> take(Step.Kind.ADD, first, node));
+    }
+  }
+
+  private void finishChange(Group group) {
+    String incoming = group.incoming();
+    if (incoming != null) {
+      changing.add(group.name());
+      if (layout.node(incoming).isLeaving()) {
+        take(Step.Kind.CANCEL, group, incoming);
+      }
+    } else if (group.voters().size() > layout.replicas()) {
+      changing.add(group.name());
+      shrink(group);
+    }
+  }
+
+  private void shrink(Group group) {
+    Set<String> voters = group.voters();
+    String surplus = surpluses.getOrDefault(group.name(), surplus(group, voters));
+    List<String> staying = voters.stream().filter(node -> !node.equals(surplus)).toList();
+    boolean isSafe =
+        isLost(surplus)
+            ? staying.stream().allMatch(node -> group.caughtUp().contains(node) || !isUp(node))
+            : isUp(surplus)
+                && staying.stream().filter(group.caughtUp()::contains).count() >= layout.replicas();
+    if (group.hasQuorum() && isSafe) {
+      take(Step.Kind.REMOVE, group, surplus);
+    }
+  }
+
+  private void repair(Group group) {
+    if (mayCopy(group) && lacksVoters(group)) {
+      successor(group).ifPresent(node -> copy(group, node));
+    }
+  }
+
+  private void spread(Group group) {
+    if (mayCopy(group) && !lacksVoters(group)) {
+      improvement(group).ifPresent(node -> copy(group, node));
+    }
+  }
+
+  private boolean mayCopy(Group group) {
+    return receiving.size() < MOST_COPIES && !changing.contains(group.name()) && group.hasQuorum();
+  }
+
+  private void copy(Group group, String node) {
+    if (receiving.add(node)) {
+      take(Step.Kind.ADD, group, node);
+      loads.merge(node, 1, Integer::sum);
+      if (group.voters().size() >= layout.replicas()) {
+        loads.merge(surplus(group, with(group.voters(), node)), -1, Integer::sum);
+      }
+    }
+  }
+
+  private boolean lacksVoters(Group group) {
+    return staying(group).size() < layout.replicas();
+  }
+
+  private List<String> staying(Group group) {
+    return group.voters().stream().filter(node -> !layout.node(node).isLeaving()).toList();
+  }
+
+  private Stream<String> candidates(Group group) {
+    return layout.nodes().values().stream()
+        .filter(Node::takesReplicas)
+        .map(Node::id)
+        .filter(node -> !group.voters().contains(node))
+        .filter(node -> !group.isFirst() || group.caughtUp().contains(node));
+  }
+
+  /* In the zone with the fewest voters, the node with the fewest replicas. */
+  private Optional<String> successor(Group group) {
+    List<String> staying = staying(group);
+    return candidates(group)
+        .min(
+            Comparator.<String>comparingInt(node -> neighbours(node, staying))
+                .thenComparing(byLoad(group)));
+  }
+
+  /* A node that would be a better voter than one of those that the group has. */
+  private Optional<String> improvement(Group group) {
+    if (group.healthy() < group.voters().size()) {
+      return Optional.empty();
+    }
+    Comparator<String> byLoad = byLoad(group);
+    Map<String, String> bestOfZone = new HashMap<>();
+    candidates(group)
+        .forEach(
+            node ->
+                bestOfZone.merge(
+                    layout.node(node).zone(), node, (a, b) -> byLoad.compare(a, b) < 0 ? a : b));
+    return bestOfZone.values().stream()
+        .sorted(byLoad)
+        .filter(node -> improves(group, node))
+        .findFirst();
+  }
+
+  private boolean improves(Group group, String node) {
+    Set<String> all = with(group.voters(), node);
+    String surplus = surplus(group, all);
+    if (neighbours(surplus, all) != neighbours(node, all)) {
+      return neighbours(surplus, all) > neighbours(node, all);
+    }
+    return group.isFirst() ? !surplus.equals(node) : load(surplus) - load(node) > 1;
+  }
+
+  /* The voter that the group misses the least. */
+  private String surplus(Group group, Set<String> voters) {
+    return Collections.max(
+        voters,
+        Comparator.comparing(this::isLost)
+            .thenComparing(node -> layout.node(node).isDrained())
+            .thenComparingInt(node -> neighbours(node, voters))
+            .thenComparing(byLoad(group)));
+  }
+
+  /* The others among these nodes that are in its zone. */
+  private int neighbours(String node, Collection<String> nodes) {
+    String zone = layout.node(node).zone();
+    int count = 0;
+    for (String other : nodes) {
+      if (!zone.isEmpty() && !other.equals(node) && layout.node(other).zone().equals(zone)) {
+        count++;
+      }
+    }
+    return count;
+  }
+
+  private Comparator<String> byLoad(Group group) {
+    return group.isFirst() ? BY_NAME : Comparator.comparingInt(this::load).thenComparing(BY_NAME);
+  }
+
+  /* The first group keeps its leader, which runs the loop. */
+  private void spreadLeaders() {
+    Map<String, Integer> leads = new HashMap<>();
+    Stream.concat(Stream.of(layout.first()), layout.groups().stream())
+        .map(Group::leader)
+        .filter(Objects::nonNull)
+        .forEach(leader -> leads.merge(leader, 1, Integer::sum));
+    int transfers = 0;
+    for (Group group : layout.groups()) {
+      String leader = group.leader();
+      if (leader == null
+          || changing.contains(group.name())
+          || !group.hasQuorum()
+          || transfers == MOST_TRANSFERS) {
+        continue;
+      }
+      List<String> able =
+          group.voters().stream()
+              .filter(node -> group.caughtUp().contains(node) && layout.node(node).takesReplicas())
+              .sorted(BY_NAME)
+              .toList();
+      Optional<String> idler = idlerLeader(leader, able, node -> leads.getOrDefault(node, 0));
+      if (idler.isPresent()) {
+        take(Step.Kind.LEAD, group, idler.get());
+        leads.merge(leader, -1, Integer::sum);
+        leads.merge(idler.get(), 1, Integer::sum);
+        transfers++;
+      }
+    }
+  }
+
+  private void forgetLost() {
+    if (layout.first().hasQuorum() && !changing.contains(Layout.FIRST)) {
+      layout.nodes().keySet().stream()
+          .filter(this::isLost)
+          .filter(node -> !layout.first().voters().contains(node))
+          .filter(node -> layout.groups().stream().noneMatch(group -> future(group).contains(node)))
+          .max(BY_NAME)
+          .ifPresent(node -> take(Step.Kind.FORGET, layout.first(), node));
+    }
+  }
+
+  /* During a rolling restart nothing moves that need not. */
+  private boolean isCalm() {
+    return layout.nodes().values().stream().noneMatch(node -> node.presence() == Presence.AWAY);
+  }
+
+  private void take(Step.Kind kind, Group group, String node) {
+    steps.add(new Step(kind, group.name(), node));
+    changing.add(group.name());
+  }
+
+  private boolean isLost(String node) {
+    return layout.node(node).presence() == Presence.LOST;
+  }
+
+  private boolean isUp(String node) {
+    return layout.node(node).presence() == Presence.UP;
+  }
+
+  private int load(String node) {
+    return loads.getOrDefault(node, 0);
+  }
+
+  private static Set<String> with(Set<String> nodes, String node) {
+    Set<String> all = new HashSet<>(nodes);
+    all.add(node);
+    return all;
+  }
+}
