@@ -74,6 +74,8 @@ final class GroupsCommandsTest {
       assertThat(Run.of("get", "k", "--at", address).code()).isEqualTo(FAILED);
       assertThat(Run.of("members", "--at", address, "--group", "a").out()).contains("n1", "leads");
       assertThat(Run.of("status", "--at", address, "--group", "a").out()).contains("/a");
+      assertThat(Run.of("status", "--at", address).out())
+          .contains("placement: off", "group.a: voters n1", "can_stop.n1: no: needed by (first) a");
       String backups = folder.resolve("backups").toString();
       assertThat(Run.of("backup", backups, "--at", address, "--group", "a").code()).isEqualTo(DONE);
 

@@ -56,7 +56,10 @@ import java.util.Deque;
  *     space below which writes are refused</td></tr>
  * <tr><td>kvorum.backup.age</td><td>gauge</td><td>as {@link KvNode#backupAge}; NaN on a replica
  *     that takes no backups</td></tr>
- * <tr><td>kvorum.certificate.remaining</td><td>gauge</td><td>until the certificate ends; missing
+ * <tr><td>kvorum.cluster.nodes.silent, kvorum.cluster.nodes.needed, kvorum.cluster.groups.lacking</td>
+ *       <td>gauge</td><td>nodes that do not answer, nodes that cannot be stopped now, groups that
+ *       lack replicas; NaN except on the node that runs the placement loop</td></tr>
+ *   <tr><td>kvorum.certificate.remaining</td><td>gauge</td><td>until the certificate ends; missing
  *     without TLS</td></tr>
  * </table>
  *

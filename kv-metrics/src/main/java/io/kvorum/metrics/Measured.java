@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -27,8 +28,18 @@ interface Measured {
 
   void remove(TimeObserver observer);
 
+  /** Empty unless this replica runs the placement loop. */
+  default Optional<ClusterStatus> cluster() {
+    return Optional.empty();
+  }
+
   static Measured of(KvNode node) {
     return new Measured() {
+      @Override
+      public Optional<ClusterStatus> cluster() {
+        return node.cluster().lastStatus();
+      }
+
       @Override
       public NodeStatistics statistics() {
         return node.statistics();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.metrics;
 
+import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
@@ -28,6 +29,7 @@ final class NodeGauges {
         "kvorum.backup.age",
         "Age of the newest state that the backups of this replica restore",
         readings.backupAge());
+    placement(meters);
     if (readings.newest().certificateEnd().isPresent()) {
       meters.seconds(
           "kvorum.certificate.remaining",
@@ -146,5 +148,28 @@ final class NodeGauges {
       Tags tags,
       Function<NodeStatistics, Number> value) {
     meters.gauge(name, description, BYTES, tags, readings.number(value));
+  }
+
+  private void placement(Meters meters) {
+    count(
+        meters,
+        "kvorum.cluster.nodes.silent",
+        "Nodes that do not answer",
+        status -> status.nodes().stream().filter(node -> !node.isUp()).count());
+    count(
+        meters,
+        "kvorum.cluster.nodes.needed",
+        "Nodes that cannot be stopped now",
+        status -> status.nodes().stream().filter(node -> !status.canStop(node.id())).count());
+    count(
+        meters,
+        "kvorum.cluster.groups.lacking",
+        "Groups that lack replicas",
+        status -> status.groups().stream().filter(group -> group.lacking() > 0).count());
+  }
+
+  private void count(
+      Meters meters, String name, String description, Function<ClusterStatus, Long> count) {
+    var unused = meters.gauge(name, description, null, Tags.empty(), readings.cluster(count));
   }
 }

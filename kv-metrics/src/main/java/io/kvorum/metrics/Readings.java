@@ -2,6 +2,7 @@
 package io.kvorum.metrics;
 
 import io.kvorum.api.KvException;
+import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.micrometer.core.instrument.Tags;
@@ -73,6 +74,11 @@ final class Readings {
   /** In seconds; NaN if the replica takes no backups. */
   Supplier<Number> backupAge() {
     return number(any -> replica.backupAge().map(age -> age.toMillis() / 1e3).orElse(Double.NaN));
+  }
+
+  /** NaN unless the replica runs the placement loop. */
+  Supplier<Number> cluster(Function<ClusterStatus, Long> count) {
+    return number(any -> replica.cluster().map(count).orElse(null));
   }
 
   /** 1 for yes. */

@@ -122,6 +122,7 @@ class KvorumMetricsTest {
   void aBackupHasAnAgeThatGrows() {
     new KvorumMetrics(node).bindTo(registry);
     assertThat(gauge("kvorum.backup.age")).isNaN();
+    assertThat(gauge("kvorum.cluster.groups.lacking")).isNaN(); // it places no replicas
     node.backup(dir.resolve("backups"));
     double age = gauge("kvorum.backup.age");
     await().until(() -> gauge("kvorum.backup.age") > age);

@@ -82,6 +82,8 @@ public final class KvGroups {
 
   private final Sharding sharding;
   private final Placement placement;
+  private final PlacementLoop loop;
+  private final KvCluster cluster;
   private final Object changes = new Object();
   private final SortedMap<String, KvGroup> groups = new ConcurrentSkipListMap<>();
   private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
@@ -97,7 +99,10 @@ public final class KvGroups {
             first,
             host.directory().root(),
             this::openSmall,
-            name -> replica(name).filter(own -> !own.getsData()).map(own -> own.router().group()),
+            name ->
+                replica(name)
+                    .filter(own -> !own.getsData() && !isMoving(name))
+                    .map(own -> own.router().group()),
             this::elsewhere,
             name -> host.settings().groupId(name).getMostSignificantBits(),
             host.scheduler(),
@@ -106,6 +111,8 @@ public final class KvGroups {
     this.placement =
         new Placement(
             host, first, port.first().links(), groups, sharding, this::takeUp, host.answerers());
+    this.loop = new PlacementLoop(host, first, this, placement, sharding);
+    this.cluster = new KvCluster(host, first, placement, sharding, loop);
     first.health().include(placement);
     first.membership().beforeRemoval(placement::release);
   }
@@ -133,11 +140,27 @@ public final class KvGroups {
     first.watchOver(this::failures);
     sharding.start();
     placement.start();
+    loop.start();
+  }
+
+  KvCluster cluster() {
+    return cluster;
+  }
+
+  private boolean isMoving(String name) {
+    KvGroup group = groups.get(name);
+    return group != null && placement.isMoving(group);
   }
 
   private Map<String, Throwable> failures() {
     Map<String, Throwable> failures = new HashMap<>();
     groups.forEach((name, group) -> group.failure().ifPresent(why -> failures.put(name, why)));
+    if (host.settings().replicas() > 0) { // the loop removes replicas, which is no failure
+      failures
+          .keySet()
+          .removeIf(
+              name -> Optional.ofNullable(groups.get(name)).map(KvGroup::isRemoved).orElse(true));
+    }
     return failures;
   }
 
@@ -180,7 +203,7 @@ public final class KvGroups {
   /* With the members of now; once the replica is one, this asks nobody. */
   private NodeSettings joining(GroupFolder folder) {
     List<String> nodes =
-        first.membership().addresses().entrySet().stream()
+        first.membership().all().entrySet().stream()
             .filter(node -> !node.getKey().equals(host.id()))
             .map(Map.Entry::getValue)
             .toList();
@@ -284,6 +307,14 @@ public final class KvGroups {
         }
       }
       return running(name, () -> beginToJoin(folder));
+    }
+  }
+
+  /** Joins a group whose members are known. */
+  void join(Census.View view) {
+    GroupFolder folder = GroupFolder.of(host.directory(), view.group());
+    synchronized (changes) {
+      KvGroup unused = running(view.group(), () -> beginToJoin(folder, view));
     }
   }
 
@@ -398,7 +429,7 @@ public final class KvGroups {
             host.blobs(),
             first.watches(),
             port.first().links(),
-            first.membership()::addresses,
+            first.membership()::all,
             null,
             first.state().clock()::millis,
             false);
@@ -443,17 +474,36 @@ public final class KvGroups {
         throw new InvalidArgumentException(
             "group " + name + " has routes: it holds a part of the sharded store");
       }
-      GroupFolder folder = GroupFolder.of(host.directory(), name);
-      try {
-        folder.end();
-        group.close();
-        groups.remove(name);
-        if (deleteData) {
-          folder.delete();
-        }
-      } catch (IOException e) {
-        throw failed(name, e);
+      if (host.settings().replicas() > 0
+          && !group.isRemoved()
+          && sharding.knownPlacement().wants(name, host.id())) {
+        throw new InvalidArgumentException(
+            "the cluster has placed group " + name + " on this node: drain the node instead");
       }
+      drop(group, deleteData);
+    }
+  }
+
+  /** Deletes a replica that its group does not count any more. */
+  void discard(String name) {
+    synchronized (changes) {
+      if (!closed) {
+        drop(get(name), true);
+      }
+    }
+  }
+
+  private void drop(KvGroup group, boolean deleteData) {
+    GroupFolder folder = GroupFolder.of(host.directory(), group.name());
+    try {
+      folder.end();
+      group.close();
+      groups.remove(group.name());
+      if (deleteData) {
+        folder.delete();
+      }
+    } catch (IOException e) {
+      throw failed(group.name(), e);
     }
   }
 
@@ -629,10 +679,12 @@ public final class KvGroups {
 
   /** Ends all of them at once, and takes no more. */
   void close() {
+
     keptBackups.forEach(GroupsBackup::close);
     sharding.close();
     synchronized (changes) {
       closed = true;
+      loop.close();
       List<CompletableFuture<Void>> ends = new ArrayList<>();
       for (KvGroup group : groups.values()) {
         ends.add(end(group));

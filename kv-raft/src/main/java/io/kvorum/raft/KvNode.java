@@ -134,6 +134,11 @@ public final class KvNode implements AutoCloseable {
     return groups;
   }
 
+  /** The state of all nodes and groups, and the controls of their placement. */
+  public KvCluster cluster() {
+    return groups.cluster();
+  }
+
   /**
    * A store that belongs to this replica alone, for data that your service keeps on each host. It
    * is never replicated, and nothing that the leader sends changes it. Write it with the direct

@@ -6,6 +6,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.health.FurtherGroups;
 import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.replica.Replica;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -50,6 +52,8 @@ final class Placement implements FurtherGroups {
   private final Executor threads;
   private volatile boolean isStarted;
   private volatile boolean knowsItsGroups;
+  private volatile String activity = "";
+  private volatile Set<String> moving = Set.of();
   /* Nodes that know of no group that is missing here. */
   private final Set<String> heard = ConcurrentHashMap.newKeySet();
 
@@ -90,7 +94,7 @@ final class Placement implements FurtherGroups {
       return Optional.of("the node is asking the others for its further groups");
     }
     return groups.values().stream()
-        .filter(group -> !group.isRemoved())
+        .filter(group -> !group.isRemoved() && !isMoving(group))
         .flatMap(group -> group.behind().map(why -> "group " + group.name() + ": " + why).stream())
         .reduce((some, more) -> some + "; " + more);
   }
@@ -101,13 +105,49 @@ final class Placement implements FurtherGroups {
     if (isStarted) {
       facts.put(Census.CLUSTER, host.settings().cluster());
       groups.values().forEach(group -> group.view().ifPresent(view -> view.addTo(facts)));
+      groups.values().forEach(group -> Survey.addState(facts, group));
+      moving.stream()
+          .filter(groups::containsKey)
+          .forEach(name -> facts.put(Survey.MOVING + name, ""));
+      facts.put(Survey.REPLICAS, String.valueOf(host.settings().replicas()));
+      if (first.server().isReadyLeader()) {
+        facts.put(Survey.ACTIVITY, activity);
+      }
     }
     return facts;
   }
 
+  /** Sets what this node tells of the placement loop while it leads the first group. */
+  void tell(String doing) {
+    activity = doing;
+  }
+
+  /** Sets the groups of which this node is no voter by the catalog, or is about to be removed. */
+  void moving(Set<String> names) {
+    moving = names;
+  }
+
+  /** Whether a replica is on its way to this node or away from it; the others serve meanwhile. */
+  boolean isMoving(KvGroup group) {
+    return moving.contains(group.name()) && !group.leader().equals(Optional.of(host.id()));
+  }
+
+  /** Asks all nodes how they and their groups do. Waits for a few seconds at most. */
+  Survey survey(PlacementCatalog catalog) {
+    SortedMap<String, String> nodes = first.membership().all();
+    Set<String> voters = first.membership().addresses().keySet();
+    return new Survey(
+        host.settings().cluster(),
+        host.settings().replicas(),
+        nodes,
+        voters,
+        catalog,
+        answers(nodes.keySet(), SEARCH_MILLIS).join());
+  }
+
   /* A new directory replays the members of long ago; its settings know later ones. */
   private Set<String> nodes() {
-    Set<String> nodes = new HashSet<>(first.membership().addresses().keySet());
+    Set<String> nodes = new HashSet<>(first.membership().all().keySet());
     if (!host.directory().identity().remembers()) {
       host.settings().members().forEach(member -> nodes.add(member.id()));
     }
@@ -120,10 +160,15 @@ final class Placement implements FurtherGroups {
 
   /* Never fails. */
   private CompletableFuture<Census> census(long answerMillis) {
+    return answers(nodes(), answerMillis)
+        .thenApply(answers -> Census.of(host.settings().cluster(), answers));
+  }
+
+  private CompletableFuture<Map<String, PeerAnswer>> answers(Set<String> nodes, long answerMillis) {
     Map<String, PeerAnswer> answers = new ConcurrentHashMap<>();
-    answers.put(host.id(), new PeerAnswer.Condition(facts()));
+    answers.put(host.id(), first.health().condition());
     return CompletableFuture.allOf(
-            nodes().stream()
+            nodes.stream()
                 .filter(node -> !node.equals(host.id()))
                 .map(
                     node ->
@@ -132,7 +177,7 @@ final class Placement implements FurtherGroups {
                             .orTimeout(answerMillis, TimeUnit.MILLISECONDS)
                             .thenAccept(answer -> answers.put(node, answer)))
                 .toArray(CompletableFuture<?>[]::new))
-        .handle((nothing, silence) -> Census.of(host.settings().cluster(), answers));
+        .handle((nothing, silence) -> Map.copyOf(answers));
   }
 
   // ---- a node that has lost its directory ------------------------------------------------------
@@ -177,8 +222,12 @@ final class Placement implements FurtherGroups {
   private void searched(Census census) {
     Set<String> nodes = nodes();
     long answered = nodes.stream().filter(census::hasAnswered).count();
-    if (answered == nodes.size()
-        || (answered > nodes.size() / 2 && ++searches >= PATIENT_SEARCHES)) {
+    Set<String> voters = first.membership().addresses().keySet();
+    boolean areEnough =
+        answered > nodes.size() / 2
+            || (host.settings().keepsLearners()
+                && voters.stream().filter(census::hasAnswered).count() > voters.size() / 2);
+    if (answered == nodes.size() || (areEnough && ++searches >= PATIENT_SEARCHES)) {
       knowsItsGroups = true;
     }
     if (answered < nodes.size()) {
@@ -326,7 +375,7 @@ final class Placement implements FurtherGroups {
   /* All members are asked, and the leader among them does it. */
   private CompletableFuture<Void> removeFrom(Census.View view, PeerRequest.RemoveMember remove) {
     PeerLinks inGroup =
-        links.inGroup(host.settings().groupId(view.group()), first.membership()::addresses);
+        links.inGroup(host.settings().groupId(view.group()), first.membership()::all);
     Map<String, String> refusals = new ConcurrentSkipListMap<>();
     CompletableFuture<Void> end = new CompletableFuture<>();
     CompletableFuture<?>[] asked =

@@ -17,6 +17,10 @@ final class RouteCalls {
 
   /** Adds the handlers to the dispatcher of the first group; they run on threads that may wait. */
   static void register(Dispatcher dispatcher, KvGroups groups, Executor threads) {
+    dispatcher.onCall(
+        KindCase.CLUSTER_STATUS,
+        threads,
+        call -> ResultProto.newBuilder().putAllFacts(groups.cluster().status().lines()));
     dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
     dispatcher.onCall(
         KindCase.MOVE,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
+import io.kvorum.api.KvException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,
-    description = "Prints how a running replica does.",
+    description = "Prints how a running replica does, and all nodes and groups of its cluster.",
     footer = {"", "Exit code: 0 it answers, 1 it does not, or it has stopped after a failure."})
 public final class StatusCommand implements Callable<Integer> {
 
@@ -47,6 +48,12 @@ public final class StatusCommand implements Callable<Integer> {
     try (RunningMember member =
         RunningMember.reach(List.of(address), tls.dialling(), group.name())) {
       status = member.replica().status();
+      // Older releases tell no history, and know no such call. A failed replica asks nobody.
+      if (group.name() == null
+          && status.containsKey("history")
+          && "none".equals(status.get("failure"))) {
+        status.putAll(cluster(member));
+      }
     }
     if (json) {
       JsonObject object = new JsonObject();
@@ -56,5 +63,14 @@ public final class StatusCommand implements Callable<Integer> {
       status.forEach((name, text) -> terminal.print(name + ": " + Shown.text(text)));
     }
     return status.getOrDefault("failure", "none").equals("none") ? 0 : FAILED;
+  }
+
+  /* The replica has answered, which decides the exit code. */
+  private static Map<String, String> cluster(RunningMember member) {
+    try {
+      return member.replica().clusterStatus();
+    } catch (KvException e) {
+      return Map.of("placement", "unknown: " + e.getMessage());
+    }
   }
 }

@@ -324,19 +324,20 @@ public final class Interpreter {
   private Outcome routes(Request.Routes routes, long now) {
     InterpreterLimits.between(
         routes.content().length, 0, InterpreterLimits.ROUTES_BYTES, "the length of the catalog");
-    byte[] known = batch.getRecord(RecordKeys.routes());
+    byte[] key = routes.placement() ? RecordKeys.placement() : RecordKeys.routes();
+    byte[] known = batch.getRecord(key);
     long version = known == null ? 0 : ByteBuffer.wrap(known).getLong();
     batch.advanceTo(now);
     if (version != routes.replaced()) {
-      return new Outcome.Conflict(ConflictKind.WRITE, RecordKeys.routes());
+      return new Outcome.Conflict(ConflictKind.WRITE, key);
     }
     batch.putRecord(
-        RecordKeys.routes(),
+        key,
         ByteBuffer.allocate(Long.BYTES + routes.content().length)
             .putLong(version + 1)
             .put(routes.content())
             .array());
-    hasChangedRoutes = true;
+    hasChangedRoutes |= !routes.placement();
     return new Outcome.Committed(now);
   }
 

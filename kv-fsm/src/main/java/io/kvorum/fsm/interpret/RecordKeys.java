@@ -26,6 +26,7 @@ final class RecordKeys {
   static final byte UNSETTLED_LOCK = 'n';
   static final byte OUTCOMES = 'o';
   static final byte ROUTES = 'r';
+  static final byte PLACEMENT = 'z';
   static final byte SESSION = 's';
   static final byte SWEEP = 'g';
   static final byte UPLOAD = 'u';
@@ -101,6 +102,10 @@ final class RecordKeys {
 
   static byte[] routes() {
     return new byte[] {ROUTES};
+  }
+
+  static byte[] placement() {
+    return new byte[] {PLACEMENT};
   }
 
   static byte[] holdings() {

@@ -176,7 +176,16 @@ public final class StateReads {
 
   /** The catalog of routes; empty while there is none. */
   public static Optional<Routes> routes(StoreReader store) {
-    return Optional.ofNullable(store.getRecord(RecordKeys.routes()))
+    return catalog(store, RecordKeys.routes());
+  }
+
+  /** The catalog of placement; empty while there is none. */
+  public static Optional<Routes> placement(StoreReader store) {
+    return catalog(store, RecordKeys.placement());
+  }
+
+  private static Optional<Routes> catalog(StoreReader store, byte[] key) {
+    return Optional.ofNullable(store.getRecord(key))
         .map(
             record ->
                 new Routes(

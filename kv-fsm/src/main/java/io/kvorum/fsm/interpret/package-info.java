@@ -76,7 +76,7 @@
  *
  * <p><b>Routes.</b> {@code Routes} replaces the catalog of the groups and their ranges, whose
  * content means nothing here. If the version is another one than it names, it is a {@code
- * Conflict}.
+ * Conflict}. From feature level 3 on it may replace the catalog of placement instead.
  *
  * <p><b>Ranges that change their group.</b> Several groups may hold one key space together. Each
  * then knows its {@link io.kvorum.fsm.interpret.Holdings}: {@code HandOver(HOLD)} says so first. A
@@ -197,6 +197,7 @@
  *   'w' u64 highestTs                  -> varint (highestTs - first commitTs) commit+
  *   'x' id                             -> TransactionRecordProto      writes and reads included
  *   'y' id                             -> nothing                     decided here, not settled
+ *   'z'                                -> u64 version bytes           catalog of placement
  *
  *   id, lease, entry := u64 high u64 low
  *   bound := u32 length bytes | u32 -1                                none

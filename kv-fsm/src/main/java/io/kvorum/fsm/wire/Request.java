@@ -43,6 +43,9 @@ public sealed interface Request {
   /** From this level on, a {@link Prepare} may start at {@link TransactionRequest#BLIND}. */
   int BLIND_LEVEL = 3;
 
+  /** From this level on there is a catalog of placement, and learners may stay learners. */
+  int PLACEMENT_LEVEL = 3;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -201,17 +204,24 @@ public sealed interface Request {
    *
    * @param replaced the version that is replaced; 0: there is none yet
    * @param content as whoever reads it understands it; its version is one above the replaced one
+   * @param placement whether it is the catalog of placement, which has versions of its own
    */
-  record Routes(long replaced, byte[] content) implements Request {
+  record Routes(long replaced, byte[] content, boolean placement) implements Request {
+
+    /** For the catalog of routes. */
+    public Routes(long replaced, byte[] content) {
+      this(replaced, content, false);
+    }
 
     @Override
     public int level() {
-      return GROUPS_LEVEL;
+      return placement ? PLACEMENT_LEVEL : GROUPS_LEVEL;
     }
 
     @Override
     public boolean equals(Object o) {
       return o instanceof Routes other
+          && placement == other.placement
           && replaced == other.replaced
           && Arrays.equals(content, other.content);
     }

@@ -102,7 +102,9 @@ final class RequestDecoder {
       case ROUTES -> {
         checkKnown(request.getRoutes(), "routes");
         yield new Request.Routes(
-            request.getRoutes().getReplaced(), request.getRoutes().getContent().toByteArray());
+            request.getRoutes().getReplaced(),
+            request.getRoutes().getContent().toByteArray(),
+            request.getRoutes().getPlacement());
       }
       case HAND_OVER -> toHandOver(request.getHandOver());
       case RECEIVED -> {

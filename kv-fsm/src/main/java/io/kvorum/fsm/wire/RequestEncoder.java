@@ -70,6 +70,7 @@ final class RequestEncoder {
       proto.setRoutes(
           RoutesProto.newBuilder()
               .setReplaced(routes.replaced())
+              .setPlacement(routes.placement())
               .setContent(UnsafeByteOperations.unsafeWrap(routes.content())));
     } else if (inner instanceof Request.HandOver handOver) {
       proto.setHandOver(toProto(handOver));

@@ -100,7 +100,7 @@
  *   <li>2 adds RaiseLevel, values whose time to live begins with their commit, transactions over
  *       several groups (participants, Settled and Decide), Routes, what hands ranges over, and
  *       UploadParts. Of the release 0.2.
- *   <li>3 adds BeginHistory, Lease, updates and assumed writes.
+ *   <li>3 adds BeginHistory, Lease, updates, assumed writes and the catalog of placement.
  * </ul>
  */
 @NullMarked

@@ -130,6 +130,9 @@ final class StateReadsTest {
       Outcome late = apply(store, 0, new Request.Routes(0, new byte[] {2}));
       assertThat(late).isInstanceOf(Outcome.Conflict.class);
       apply(store, 0, new Request.Routes(1, new byte[] {3}));
+      apply(store, 0, new Request.RaiseLevel(Request.PLACEMENT_LEVEL));
+      apply(store, 0, new Request.Routes(0, new byte[] {4}, true));
+      assertThat(StateReads.placement(store).orElseThrow().content()).containsExactly(4);
 
       StateReads.Routes routes = StateReads.routes(store).orElseThrow();
       assertThat(routes.version()).isEqualTo(2);

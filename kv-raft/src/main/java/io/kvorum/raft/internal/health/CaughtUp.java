@@ -105,7 +105,7 @@ public final class CaughtUp {
       return Optional.of(absence.get().orElse("no leader is known"));
     } else if (server.isElected() && !server.isReadyLeader()) {
       return Optional.of("the replica was elected, and is not ready to lead yet");
-    } else if (!isVoter()) {
+    } else if (!isMember()) {
       return Optional.of("the replica is not a member of the group yet: it gets the data");
     } else if (!isAdmitted.getAsBoolean()) {
       return Optional.of("the replica is catching up: it does not vote yet");
@@ -116,7 +116,7 @@ public final class CaughtUp {
 
   /** The replica has just applied all that a linearizable read needs. */
   public void confirm() {
-    if (isVoter() && isAdmitted.getAsBoolean()) {
+    if (isMember() && isAdmitted.getAsBoolean()) {
       goal.compareAndSet(UNKNOWN, applied.applied().index());
     }
   }
@@ -127,8 +127,8 @@ public final class CaughtUp {
     return lost == 0 ? "" : "; " + lost + " parts of large values are lost";
   }
 
-  private boolean isVoter() {
-    return server.voters().current().contains(server.self());
+  private boolean isMember() {
+    return server.voters().current().contains(server.self()) || server.isLearner();
   }
 
   private String entriesLeft() {

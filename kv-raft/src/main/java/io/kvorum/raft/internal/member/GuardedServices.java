@@ -105,7 +105,10 @@ public final class GuardedServices implements GrpcServices {
     if (own != null) {
       header.mergeUnknownFields(SenderFields.ofAddress(own));
     }
-    return services.requestVote(request.toBuilder().setServerRequest(header).build()).toBuilder()
+    RequestVoteReplyProto reply =
+        services.requestVote(request.toBuilder().setServerRequest(header).build());
+    return reply.toBuilder()
+        .setShouldShutdown(reply.getShouldShutdown() && !eligibility.outlivesRemoval())
         .clearLastEntry()
         .build();
   }

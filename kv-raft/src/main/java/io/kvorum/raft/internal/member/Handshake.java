@@ -25,6 +25,7 @@ public final class Handshake {
   private final GroupClock clock;
   private final Supplier<? extends Map<String, String>> members;
   private final BiConsumer<String, String> moved;
+  private volatile Supplier<? extends Map<String, String>> learners = Map::of;
   private final Set<String> welcome = ConcurrentHashMap.newKeySet();
 
   /**
@@ -52,11 +53,16 @@ public final class Handshake {
     this.welcome.addAll(incarnations.names());
   }
 
+  /** Counts these as members too, by name with their addresses. */
+  public void include(Supplier<? extends Map<String, String>> standingLearners) {
+    learners = standingLearners;
+  }
+
   /** Answers a replica that has started; waits for the disk. */
   public PeerAnswer answer(PeerRequest.Greeting greeting) {
     Map<String, String> addresses = members.get();
     Set<String> own = addresses.keySet();
-    if (areStrangers(own, greeting.members())) {
+    if (areStrangers(own, greeting.members()) && !learners.get().containsKey(greeting.asker())) {
       return new PeerAnswer.Refused(
           Refusal.UNAVAILABLE,
           "the replica at this address belongs to the group of "
@@ -73,7 +79,7 @@ public final class Handshake {
             start,
             greeting.remembers(),
             greeting.address(),
-            addresses.get(greeting.asker()));
+            addresses.getOrDefault(greeting.asker(), learners.get().get(greeting.asker())));
     String elsewhere = incarnations.moved().get(greeting.asker());
     if (elsewhere != null) {
       moved.accept(greeting.asker(), elsewhere);

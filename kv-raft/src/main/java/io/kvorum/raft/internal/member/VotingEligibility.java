@@ -30,6 +30,7 @@ public final class VotingEligibility {
   private volatile Set<String> leaders = Set.of();
 
   private volatile boolean standsBack;
+  private volatile boolean outlivesRemoval;
 
   /** Begins with a replica that hears nobody. */
   public VotingEligibility() {
@@ -82,12 +83,21 @@ public final class VotingEligibility {
     standsBack = back;
   }
 
+  /** From now on Ratis does not close the replica when a leader says that it was removed. */
+  public void outliveRemoval() {
+    outlivesRemoval = true;
+  }
+
+  boolean outlivesRemoval() {
+    return outlivesRemoval;
+  }
+
   boolean standsBack() {
     return standsBack;
   }
 
   /** It takes these for members, whatever its own log says. */
-  void follows(Set<String> members) {
+  public void follows(Set<String> members) {
     leaders = Set.copyOf(members);
   }
 

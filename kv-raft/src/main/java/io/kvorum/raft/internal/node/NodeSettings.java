@@ -169,6 +169,11 @@ public record NodeSettings(
     return with(self, members, group, Bootstrap.CALLED);
   }
 
+  /** Whether the group has members that stay learners: the first one, if replicas are placed. */
+  public boolean keepsLearners() {
+    return replicas > 0 && profile.name() == null;
+  }
+
   /** Whether these settings fit the first replica of a new or restored group. */
   boolean mayFound() {
     return members.size() == 1 && (join.isEmpty() || bootstrap == Bootstrap.SEEDS);

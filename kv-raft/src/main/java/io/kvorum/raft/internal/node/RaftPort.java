@@ -118,6 +118,9 @@ public final class RaftPort {
             new Eligibilities());
     ReplicaIdentity identity = host.directory().identity();
     VotingEligibility eligibility = hosted.begin(id, group, identity);
+    if (settings.keepsLearners()) {
+      eligibility.outliveRemoval();
+    }
     this.calls = new GroupCalls(settings);
     this.guard = new PortGuard(RpcServer.SERVICE, hosted.eligibilities());
     this.followers = new Followers();
@@ -167,7 +170,7 @@ public final class RaftPort {
             new PeerLinks(
                 host.id(),
                 raftGroup,
-                members::addresses,
+                members::all,
                 dialling,
                 RaftSettings.messageBytes(settings),
                 RaftSettings.linkTimeout(settings)));
@@ -195,11 +198,7 @@ public final class RaftPort {
     Roster roster = new Roster(server, members, followers, links);
     KnownMembers known =
         new KnownMembers(
-            server.group(),
-            members::voters,
-            server::isElected,
-            eligibility::isComplete,
-            links::ask);
+            server.group(), members::known, server::isElected, eligibility::isComplete, links::ask);
     return new GroupSeat(this, server, members, links, roster, eligibility, new Identities(known));
   }
 

@@ -96,8 +96,16 @@ public sealed interface PeerRequest {
    * member, or {@link PeerAnswer.Refused}.
    *
    * @param timeoutMillis how long the asker will wait
+   * @param asLearner whether it may stay a learner; a leader that places no replicas ignores this
    */
-  record AddMember(String id, String address, long timeoutMillis) implements PeerRequest {}
+  record AddMember(String id, String address, long timeoutMillis, boolean asLearner)
+      implements PeerRequest {
+
+    /** As a voter. */
+    public AddMember(String id, String address, long timeoutMillis) {
+      this(id, address, timeoutMillis, false);
+    }
+  }
 
   /**
    * You lead: remove this replica from the group. Answered as {@link AddMember}.

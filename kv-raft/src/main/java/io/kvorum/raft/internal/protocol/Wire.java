@@ -106,6 +106,7 @@ public final class Wire {
     } else if (request instanceof PeerRequest.AddMember add) {
       proto
           .setAddMember(true)
+          .setAsLearner(add.asLearner())
           .setMember(add.id())
           .setAddress(add.address())
           .setTimeoutMillis(add.timeoutMillis());
@@ -163,7 +164,8 @@ public final class Wire {
       case CLOCK -> new PeerRequest.Clock();
       case MEMBERS -> new PeerRequest.AskMembers();
       case CONDITION -> new PeerRequest.AskCondition();
-      case ADD_MEMBER -> new PeerRequest.AddMember(member, name(proto.getAddress()), millis);
+      case ADD_MEMBER ->
+          new PeerRequest.AddMember(member, name(proto.getAddress()), millis, proto.getAsLearner());
       case REMOVE_MEMBER -> new PeerRequest.RemoveMember(member, millis);
       case DIGEST -> new PeerRequest.Digest(proto.getDigest());
       case PAUSE -> new PeerRequest.Pause();

@@ -149,6 +149,15 @@ public final class Appenders implements RpcType {
     }
 
     @Override
+    public void settle() {
+      if (getLeaderState().isFollowerBootstrapping(getFollower())) {
+        synchronized (getServer()) { // as Ratis does while it judges newcomers
+          RatisInternals.catchUp(getFollower());
+        }
+      }
+    }
+
+    @Override
     public long silentMillis() {
       return getFollower().getLastRpcResponseTime().elapsedTimeMs();
     }

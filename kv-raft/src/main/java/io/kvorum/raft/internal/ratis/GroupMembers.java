@@ -4,11 +4,15 @@ package io.kvorum.raft.internal.ratis;
 import io.kvorum.raft.internal.member.GuardedServices;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
@@ -61,6 +65,38 @@ public final class GroupMembers {
     return voters;
   }
 
+  /** The address of each member that follows the log and has no vote, by name. */
+  public SortedMap<String, String> learners() {
+    return addresses(division.getRaftConf().getCurrentPeers(RaftPeerRole.LISTENER));
+  }
+
+  /** The address of each voter and each of the {@link #learners}, by name. */
+  public SortedMap<String, String> all() {
+    SortedMap<String, String> all = learners();
+    all.putAll(addresses());
+    return all;
+  }
+
+  /** The same, during a change of members also of the ones that are to leave. */
+  public SortedMap<String, String> known() {
+    SortedMap<String, String> known =
+        addresses(division.getRaftConf().getAllPeers(RaftPeerRole.LISTENER));
+    known.putAll(voters());
+    return known;
+  }
+
+  private static List<RaftPeer> peers(Map<String, String> addresses, RaftPeerRole role) {
+    return addresses.entrySet().stream()
+        .map(
+            m ->
+                RaftPeer.newBuilder()
+                    .setId(m.getKey())
+                    .setAddress(m.getValue())
+                    .setStartupRole(role)
+                    .build())
+        .toList();
+  }
+
   private SortedMap<String, String> addresses(Collection<RaftPeer> peers) {
     SortedMap<String, String> addresses = new TreeMap<>();
     for (RaftPeer peer : peers) {
@@ -86,6 +122,26 @@ public final class GroupMembers {
    */
   public CompletableFuture<RaftClientReply> change(
       SortedMap<String, String> from, SortedMap<String, String> to) {
+    return change(from, to, learners -> {});
+  }
+
+  /**
+   * The same with a change of the learners. No member may change between voter and learner in one
+   * step: a leader of Ratis 3.3.0 that is elected meanwhile finds it twice, and cannot start.
+   */
+  public CompletableFuture<RaftClientReply> change(
+      SortedMap<String, String> from,
+      SortedMap<String, String> to,
+      Consumer<Map<String, String>> ofLearners) {
+    Collection<RaftPeer> listeners = division.getRaftConf().getCurrentPeers(RaftPeerRole.LISTENER);
+    SortedMap<String, String> before = addresses(listeners);
+    SortedMap<String, String> learners = new TreeMap<>(before);
+    ofLearners.accept(learners);
+    if (!Collections.disjoint(before.keySet(), to.keySet())
+        || !Collections.disjoint(learners.keySet(), from.keySet())) {
+      return CompletableFuture.failedFuture(
+          new IOException("the learners have changed meanwhile: they are " + before));
+    }
     Collection<RaftPeer> current = division.getRaftConf().getCurrentPeers();
     if (!addresses().equals(from)) {
       return CompletableFuture.failedFuture(
@@ -94,11 +150,9 @@ public final class GroupMembers {
     SetConfigurationRequest.Arguments arguments =
         SetConfigurationRequest.Arguments.newBuilder()
             .setServersInCurrentConf(List.copyOf(current))
-            .setServersInNewConf(
-                to.entrySet().stream()
-                    .map(m -> RaftPeer.newBuilder().setId(m.getKey()).setAddress(m.getValue()))
-                    .map(RaftPeer.Builder::build)
-                    .toList())
+            .setServersInNewConf(peers(to, RaftPeerRole.FOLLOWER))
+            .setListenersInCurrentConf(List.copyOf(listeners))
+            .setListenersInNewConf(peers(learners, RaftPeerRole.LISTENER))
             .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
             .build();
     SetConfigurationRequest request =
@@ -109,7 +163,9 @@ public final class GroupMembers {
             CallId.getAndIncrement(),
             arguments);
     SortedMap<String, String> added = new TreeMap<>(to);
+    added.putAll(learners);
     added.keySet().removeAll(from.keySet());
+    added.keySet().removeAll(before.keySet());
     CompletableFuture<RaftClientReply> end =
         DaemonCall.of(() -> server.setConfigurationAsync(request));
     if (added.isEmpty()) {

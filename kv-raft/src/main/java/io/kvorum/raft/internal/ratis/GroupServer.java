@@ -18,6 +18,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexReplyProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
@@ -64,6 +65,12 @@ public final class GroupServer implements AppendsInTurn.Log {
   private final ClientId client = ClientId.randomId();
 
   private volatile @Nullable KnownVoters knownVoters;
+  private volatile boolean missesLeader;
+
+  // Why it does not stand for election; guarded by this.
+  private boolean isPaused;
+  private boolean hasNoVote;
+  private CompletableFuture<?> pausing = CompletableFuture.completedFuture(null);
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
   private record KnownVoters(RaftConfiguration configuration, Voters voters) {}
@@ -94,7 +101,7 @@ public final class GroupServer implements AppendsInTurn.Log {
 
   /** The leader this replica knows of. */
   public Optional<String> leader() {
-    RaftPeerId leader = division.getInfo().getLeaderId();
+    RaftPeerId leader = missesLeader ? null : division.getInfo().getLeaderId();
     return Optional.ofNullable(leader).map(RaftPeerId::toString);
   }
 
@@ -204,6 +211,11 @@ public final class GroupServer implements AppendsInTurn.Log {
     return known.voters();
   }
 
+  /** Whether the log names this replica as a member without a vote. */
+  public boolean isLearner() {
+    return ids(division.getRaftConf().getCurrentPeers(RaftPeerRole.LISTENER)).contains(self());
+  }
+
   /** How long a replica waits for its leader at the least, in milliseconds. */
   public int electionMinMillis() {
     return division.properties().minRpcTimeoutMs();
@@ -298,8 +310,38 @@ public final class GroupServer implements AppendsInTurn.Log {
    * with members it is not among, and then misses its leader, would stand, find that it is no
    * member, and close.
    */
-  public void pauseElections(boolean pause) {
-    CompletableFuture<RaftClientReply> unused =
+  public synchronized void pauseElections(boolean pause) {
+    isPaused = pause;
+    setElectionsPaused(isPaused || hasNoVote);
+  }
+
+  /**
+   * Keeps this replica running while it is no voter: it does not stand for election, and forgets a
+   * silent leader as a voter would. To be called several times in each election timeout.
+   */
+  public synchronized void standBy() {
+    boolean votes = voters().current().contains(self());
+    // Ratis refuses the request while it starts, which lasts until a leader counts this replica.
+    if (hasNoVote == votes
+        || (pausing.isCompletedExceptionally()
+            && division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING)) {
+      hasNoVote = !votes;
+      setElectionsPaused(isPaused || hasNoVote);
+    }
+    missesLeader =
+        !votes
+            && (division.getInfo().isCandidate()
+                || division
+                        .getInfo()
+                        .getRoleInfoProto()
+                        .getFollowerInfo()
+                        .getLeaderInfo()
+                        .getLastRpcElapsedTimeMs()
+                    > electionMaxMillis());
+  }
+
+  private synchronized void setElectionsPaused(boolean pause) {
+    pausing =
         DaemonCall.of(
             () ->
                 server.leaderElectionManagementAsync(

@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.slf4j.Logger;
@@ -64,6 +65,17 @@ final class RatisInternals {
   private static void missed(String consequence, Exception cause) {
     if (MISSED.add(consequence)) {
       LOG.warn("this Ratis is not the one that Kvorum was built with: {}", consequence, cause);
+    }
+  }
+
+  /** Marks a follower as one that is no newcomer any more. */
+  static void catchUp(FollowerInfo follower) {
+    try {
+      Method method = follower.getClass().getDeclaredMethod("catchUp");
+      method.setAccessible(true);
+      Object unused = method.invoke(follower);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this Ratis cannot keep learners", e);
     }
   }
 }

@@ -53,6 +53,9 @@ public final class Roster {
         .newcomers()
         .forEach((id, at) -> seen.put(id, member(id, at, Role.LEARNER, unreachable.get(id))));
     members
+        .learners()
+        .forEach((id, at) -> seen.put(id, member(id, at, Role.LEARNER, unreachable.get(id))));
+    members
         .voters()
         .forEach((id, at) -> seen.put(id, member(id, at, Role.VOTER, unreachable.get(id))));
     return seen;
@@ -61,6 +64,14 @@ public final class Roster {
   /** Keeps a replica that is about to be taken in a learner, until it is released. */
   public void holdBack(String learner) {
     followers.holdBack(server.group(), learner);
+  }
+
+  /** As the leader: has no later change of the members wait for a learner that is in the log. */
+  public void settleLearners() {
+    members
+        .learners()
+        .keySet()
+        .forEach(id -> followers.find(server.group(), id).ifPresent(Followers.Follower::settle));
   }
 
   /** Notes why a learner is still held back. */

@@ -54,6 +54,11 @@ public final class RemoteReplica {
     return new LinkedHashMap<>(ask(CallProto.newBuilder().setReport(true)).getFactsMap());
   }
 
+  /** What the node finds out about all nodes and groups, by name. */
+  public Map<String, String> clusterStatus() {
+    return new LinkedHashMap<>(ask(CallProto.newBuilder().setClusterStatus(true)).getFactsMap());
+  }
+
   /**
    * Writes a backup of everything that the replica has applied into a folder of this host, as
    * {@link io.kvorum.raft.KvNode#backup(Path)} does on the replica's own.

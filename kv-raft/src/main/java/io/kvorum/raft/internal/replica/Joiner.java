@@ -34,12 +34,15 @@ final class Joiner {
   private final GroupServer server;
   private final PeerLinks links;
   private final Supplier<Set<String>> others;
+  private final boolean asLearner;
   private long committedBefore = -1; // by the members without this replica; -1: not known
 
   /**
    * @param others names of the members, as far as this replica knows
+   * @param asLearner whether it may stay a learner
    */
-  Joiner(GroupServer server, PeerLinks links, Supplier<Set<String>> others) {
+  Joiner(GroupServer server, PeerLinks links, Supplier<Set<String>> others, boolean asLearner) {
+    this.asLearner = asLearner;
     this.server = server;
     this.links = links;
     this.others = others;
@@ -92,7 +95,7 @@ final class Joiner {
     long millis = Math.max(1, deadline.remainingMillis());
     CompletableFuture<PeerAnswer> answer =
         links
-            .ask(peer, new PeerRequest.AddMember(server.self(), address, millis))
+            .ask(peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner))
             .orTimeout(millis, TimeUnit.MILLISECONDS);
     while (!answer.isDone()) {
       if (committedBefore >= 0 && server.commitIndex() >= committedBefore) {

@@ -59,6 +59,7 @@ public final class Membership {
   private final Scheduler scheduler;
   private final MembersChange change = new MembersChange(this::askLeader, this::askAt);
   private final Joiner joiner;
+  private final boolean keepsLearners;
   private volatile Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval =
       remove -> CompletableFuture.completedFuture(null);
   private @Nullable Addition addition; // the newest; guarded by this
@@ -77,7 +78,9 @@ public final class Membership {
       Leadership leadership,
       IntSupplier level,
       BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
-      Scheduler scheduler) {
+      Scheduler scheduler,
+      boolean keepsLearners) {
+    this.keepsLearners = keepsLearners;
     this.server = server;
     this.members = members;
     this.roster = roster;
@@ -86,12 +89,17 @@ public final class Membership {
     this.level = level;
     this.ask = ask;
     this.scheduler = scheduler;
-    this.joiner = new Joiner(server, links, this::others);
+    this.joiner = new Joiner(server, links, this::others, keepsLearners);
   }
 
   /** The address of each member that votes, by name. */
   public SortedMap<String, String> addresses() {
     return members.addresses();
+  }
+
+  /** The address of each voter, and of each member that stays a learner, by name. */
+  public SortedMap<String, String> all() {
+    return members.all();
   }
 
   /** The members and how they do, see {@link Roster}. */
@@ -155,40 +163,77 @@ public final class Membership {
   }
 
   /** Changes them as the leader; the future fails saying why they are not changed. */
-  CompletableFuture<Void> changeHere(PeerRequest request) {
+  public CompletableFuture<Void> changeHere(PeerRequest request) {
     if (!server.isReadyLeader()) {
       return refused("this replica does not lead");
     }
     return request instanceof PeerRequest.AddMember add
         ? addHere(add)
-        : removeHere((PeerRequest.RemoveMember) request);
+        : removeHere((PeerRequest.RemoveMember) request, beforeRemoval);
+  }
+
+  /** As the leader, takes the vote from a member. Its node keeps its further groups. */
+  public CompletableFuture<Void> demote(String id, Duration timeout) {
+    return server.isReadyLeader()
+        ? removeHere(
+            new PeerRequest.RemoveMember(id, timeout.toMillis()),
+            remove -> CompletableFuture.completedFuture(null))
+        : refused("this replica does not lead");
   }
 
   private CompletableFuture<Void> addHere(PeerRequest.AddMember add) {
     SortedMap<String, String> from = members.addresses();
-    if (from.containsKey(add.id())) {
+    boolean asLearner =
+        add.asLearner() && keepsLearners && level.getAsInt() >= Request.PLACEMENT_LEVEL;
+    SortedMap<String, String> others = members.all();
+    boolean isMember = others.remove(add.id()) != null;
+    if (from.containsKey(add.id()) || (isMember && add.asLearner())) {
       return CompletableFuture.completedFuture(null);
-    } else if (from.containsValue(add.address())) {
+    } else if (others.containsValue(add.address())) {
       return CompletableFuture.failedFuture(
           new InvalidArgumentException(
-              "address " + add.address() + " is that of another member of " + from));
+              "address " + add.address() + " is that of another member of " + others));
     }
     Newcomer learner = new Newcomer(add.id(), add.address());
     return learner
-        .check(links, members.group(), level.getAsInt(), from)
-        .thenCompose(nothing -> takeIn(learner, from))
+        .check(links, members.group(), level.getAsInt(), others)
+        .thenCompose(nothing -> takeIn(learner, from, asLearner))
         .orTimeout(add.timeoutMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(error -> late(add.id(), error));
   }
 
   /* A learner may need hours, and asks again meanwhile. */
   private synchronized CompletableFuture<Void> takeIn(
-      Newcomer learner, SortedMap<String, String> from) {
+      Newcomer learner, SortedMap<String, String> from, boolean asLearner) {
     if (addition != null && !addition.end().isDone()) {
       return addition.learner().equals(learner)
           ? addition.end()
           : refused(UNDER_WAY + ": " + addition.learner().id() + " is being taken in");
     }
+    CompletableFuture<Void> end;
+    if (asLearner) {
+      end =
+          members
+              .change(from, from, learners -> learners.put(learner.id(), learner.address()))
+              .handle(this::settled);
+    } else if (members.learners().containsKey(learner.id())) {
+      end =
+          dropLearner(learner.id())
+              .thenComposeAsync(
+                  nothing -> addVoter(learner, from), task -> scheduler.later(0, task));
+    } else {
+      end = addVoter(learner, from);
+    }
+    addition = new Addition(learner, end);
+    return end;
+  }
+
+  private CompletableFuture<Void> dropLearner(String id) {
+    SortedMap<String, String> voters = members.addresses();
+    return members.change(voters, voters, learners -> learners.remove(id)).handle(this::settled);
+  }
+
+  private CompletableFuture<Void> addVoter(Newcomer learner, SortedMap<String, String> from) {
     SortedMap<String, String> to = new TreeMap<>(from);
     to.put(learner.id(), learner.address());
     boolean mayHaveParts = mayHaveParts();
@@ -196,25 +241,28 @@ public final class Membership {
       roster.holdBack(learner.id());
     }
     CompletableFuture<Void> end = members.change(from, to).handle(this::settled);
-    if (mayHaveParts) {
-      PeerLinks link = links.beyond(learner.address());
-      new Promotion(learner, link, server, roster, scheduler, end).begin();
-      end =
-          end.whenComplete(
-              (nothing, error) -> {
-                roster.release(learner.id());
-                link.close();
-              });
+    if (!mayHaveParts) {
+      return end;
     }
-    addition = new Addition(learner, end);
-    return end;
+    PeerLinks link = links.beyond(learner.address());
+    new Promotion(learner, link, server, roster, scheduler, end).begin();
+    return end.whenComplete(
+        (nothing, error) -> {
+          roster.release(learner.id());
+          link.close();
+        });
   }
 
   private boolean mayHaveParts() {
     return level.getAsInt() >= Request.PARTS_LEVEL;
   }
 
-  private CompletableFuture<Void> removeHere(PeerRequest.RemoveMember remove) {
+  private CompletableFuture<Void> removeHere(
+      PeerRequest.RemoveMember remove,
+      Function<PeerRequest.RemoveMember, CompletableFuture<Void>> before) {
+    if (members.learners().containsKey(remove.id())) {
+      return before.apply(remove).thenCompose(nothing -> dropLearner(remove.id()));
+    }
     SortedMap<String, String> from = members.addresses();
     SortedMap<String, String> to = new TreeMap<>(from);
     if (to.remove(remove.id()) == null) {
@@ -243,7 +291,7 @@ public final class Membership {
     return holdParts(to.keySet())
         .thenCompose(nothing -> haveCaughtUp(left, to.keySet()))
         .orTimeout(remove.timeoutMillis(), TimeUnit.MILLISECONDS)
-        .thenCompose(nothing -> beforeRemoval.apply(remove))
+        .thenCompose(nothing -> before.apply(remove))
         .thenCompose(
             nothing ->
                 remove.id().equals(server.self())

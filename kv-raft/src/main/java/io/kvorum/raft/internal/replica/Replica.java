@@ -208,7 +208,9 @@ public final class Replica {
             leadership,
             () -> FeatureLevel.of(state.store()),
             this::ask,
-            scheduler);
+            scheduler,
+            settings.keepsLearners());
+    handshake.include(seat.members()::learners);
     this.level =
         new GroupLevel(
             () -> FeatureLevel.of(state.store()),
@@ -400,7 +402,11 @@ public final class Replica {
     new LogComparison(
             digests::newest, digests::of, membership::others, links::ask, state.events()::broken)
         .begin(scheduler);
-    removal.begin(scheduler);
+    if (host.settings().keepsLearners()) {
+      new Standby(host.settings(), seat).begin(scheduler);
+    } else {
+      removal.begin(scheduler);
+    }
     maintenance.start();
     disk.fitness().start(scheduler);
     disk.files().start(scheduler);

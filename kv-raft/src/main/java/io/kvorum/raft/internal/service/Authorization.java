@@ -77,6 +77,7 @@ record Authorization(Identities members, Identities nodes) {
           TIME,
           EVENTS,
           REPORT,
+          CLUSTER_STATUS,
           CHECKPOINT,
           FILE,
           RANGES ->

@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.WriteResults;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.Optional;
@@ -81,7 +82,25 @@ final class Catalog {
    * @throws ConflictException if somebody else has replaced it
    */
   RouteTable replace(RouteTable next, Deadline deadline) {
-    Request request = new Request.Routes(next.version(), RouteFormat.encode(next));
+    store(new Request.Routes(next.version(), RouteFormat.encode(next)), deadline);
+    return awaitNewest(deadline)
+        .orElseThrow(() -> new KvException("the routes were stored and are gone"));
+  }
+
+  /** The catalog of placement, as far as it was applied here. */
+  PlacementCatalog placement() {
+    return StateReads.placement(first.store())
+        .map(stored -> PlacementCatalog.decode(stored.version(), stored.content()))
+        .orElse(PlacementCatalog.NONE);
+  }
+
+  /** Replaces a version of the catalog of placement; throws as {@link #replace} does. */
+  void replacePlacement(PlacementCatalog next, Deadline deadline) {
+    store(new Request.Routes(next.version(), next.content().toByteArray(), true), deadline);
+    Object unused = awaitNewest(deadline); // so that this node has applied it
+  }
+
+  private void store(Request request, Deadline deadline) {
     Reply reply =
         Waiting.until(
             deadline,
@@ -92,8 +111,6 @@ final class Catalog {
       throw new WriteConflictException(conflict.kind(), conflict.key());
     }
     Object unused = WriteResults.commit(reply.position(), outcome);
-    return awaitNewest(deadline)
-        .orElseThrow(() -> new KvException("the routes were stored and are gone"));
   }
 
   /** Whether this node leads the group that holds the catalog. */

@@ -12,6 +12,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.remote.RemoteGroup;
@@ -287,5 +288,25 @@ public final class Sharding {
   /** Moves keys to a group, see {@link io.kvorum.raft.KvGroups#move}. */
   public void move(KeyRange keys, String group, Duration patience) {
     migrations.move(keys, group, Deadline.after(patience));
+  }
+
+  /** The catalog of placement, as far as this node knows. Asks no other node. */
+  public PlacementCatalog knownPlacement() {
+    return catalog.placement();
+  }
+
+  /** The catalog of placement, linearizable. */
+  public PlacementCatalog placement(Deadline deadline) {
+    Object unused = catalog.awaitNewest(deadline);
+    return catalog.placement();
+  }
+
+  /**
+   * Replaces the catalog of placement that has this version.
+   *
+   * @throws WriteConflictException if it has been replaced meanwhile
+   */
+  public void replacePlacement(PlacementCatalog next, Deadline deadline) {
+    catalog.replacePlacement(next, deadline);
   }
 }

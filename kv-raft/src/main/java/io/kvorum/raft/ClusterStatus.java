@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.placement.Layout;
+import io.kvorum.store.ArgumentChecks;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The nodes and groups of a cluster at one moment, from {@link KvCluster#status}. Immutable. */
+public final class ClusterStatus {
+
+  private final List<Node> nodes;
+  private final List<Group> groups;
+  private final String activity;
+
+  ClusterStatus(List<Node> nodes, List<Group> groups, String activity) {
+    this.nodes = List.copyOf(nodes);
+    this.groups = List.copyOf(groups);
+    this.activity = activity;
+  }
+
+  /** All nodes, in the order of their ids. */
+  public List<Node> nodes() {
+    return nodes;
+  }
+
+  /** The first group, then the further ones in the order of their names. */
+  public List<Group> groups() {
+    return groups;
+  }
+
+  /** What the placement loop does, or what holds it up, as a text for people. */
+  public String activity() {
+    return activity;
+  }
+
+  /**
+   * Whether every group keeps a majority that has caught up if this node stops now. The answer
+   * holds for one node at a time: ask again before you stop the next one.
+   *
+   * @throws InvalidArgumentException if the cluster has no such node
+   */
+  public boolean canStop(String node) {
+    ArgumentChecks.notNull(node, "node");
+    return nodes.stream()
+        .filter(each -> each.id.equals(node))
+        .findFirst()
+        .orElseThrow(() -> new InvalidArgumentException("the cluster has no node " + node))
+        .neededBy
+        .isEmpty();
+  }
+
+  /** A text for each node and group, by the names under which {@code kv status} prints them. */
+  Map<String, String> lines() {
+    Map<String, String> lines = new LinkedHashMap<>();
+    lines.put("placement", activity);
+    lines.put(
+        "lacking_replicas",
+        listed(groups.stream().filter(group -> group.lacking() > 0).map(Group::name).toList()));
+    for (Node node : nodes) {
+      lines.put("node." + node.id, node.toString());
+      lines.put(
+          "can_stop." + node.id,
+          node.neededBy.isEmpty() ? "yes" : "no: needed by " + listed(node.neededBy));
+    }
+    groups.forEach(group -> lines.put("group." + shown(group.name()), group.toString()));
+    return lines;
+  }
+
+  @Override
+  public String toString() {
+    return lines().entrySet().stream()
+        .map(line -> line.getKey() + ": " + line.getValue())
+        .collect(Collectors.joining("\n"));
+  }
+
+  private static String shown(String group) {
+    return group.equals(Layout.FIRST) ? "(first)" : group;
+  }
+
+  private static String listed(Collection<String> names) {
+    return names.isEmpty()
+        ? "none"
+        : names.stream().map(ClusterStatus::shown).collect(Collectors.joining(" "));
+  }
+
+  /** One node. */
+  public static final class Node {
+    private final String id;
+    private final String address;
+    private final String zone;
+    private final boolean isUp;
+    private final boolean isDrained;
+    private final List<String> votesIn;
+    private final List<String> neededBy;
+
+    Node(
+        String id,
+        String address,
+        String zone,
+        boolean isUp,
+        boolean isDrained,
+        List<String> votesIn,
+        List<String> neededBy) {
+      this.id = id;
+      this.address = address;
+      this.zone = zone;
+      this.isUp = isUp;
+      this.isDrained = isDrained;
+      this.votesIn = votesIn;
+      this.neededBy = neededBy;
+    }
+
+    /** Its name. */
+    public String id() {
+      return id;
+    }
+
+    /** Whether it has answered. */
+    public boolean isUp() {
+      return isUp;
+    }
+
+    /** The names of the groups of which it is a voter; that of the first group is empty. */
+    public List<String> votesIn() {
+      return votesIn;
+    }
+
+    @Override
+    public String toString() {
+      return address
+          + (isUp ? ", up" : ", silent")
+          + (zone.isEmpty() ? "" : ", zone " + zone)
+          + (isDrained ? ", drained" : "")
+          + ", votes in "
+          + listed(votesIn);
+    }
+  }
+
+  /** One group. */
+  public static final class Group {
+    private final Layout.Group seen;
+    private final int wanted;
+
+    Group(Layout.Group seen, int wanted) {
+      this.seen = seen;
+      this.wanted = wanted;
+    }
+
+    /** Its name; empty for the first group. */
+    public String name() {
+      return seen.name();
+    }
+
+    /** The ids of its voters, sorted. */
+    public List<String> voters() {
+      return seen.voters().stream().sorted().toList();
+    }
+
+    /** Its leader; empty if none has answered. */
+    public Optional<String> leader() {
+      return Optional.ofNullable(seen.leader());
+    }
+
+    /** How many voters that answer and have caught up it has fewer than it should. */
+    public int lacking() {
+      return Math.max(0, wanted - seen.healthy());
+    }
+
+    @Override
+    public String toString() {
+      return "voters "
+          + listed(voters())
+          + ", leader "
+          + leader().orElse("none")
+          + ", "
+          + seen.healthy()
+          + " of "
+          + wanted
+          + " caught up"
+          + (seen.incoming() == null ? "" : ", copying to " + seen.incoming());
+    }
+  }
+}

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import io.kvorum.api.GroupExistsException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.WriteConflictException;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
+import io.kvorum.raft.internal.placement.PlacementPlan;
+import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.shard.Sharding;
+import io.kvorum.store.ArgumentChecks;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/**
+ * The state of the whole cluster, and the controls of the loop that places its replicas. Any node
+ * will do for each call. All calls but {@link #status} and {@link #lastStatus} need {@link
+ * KvNode.Builder#replicas}, and throw InvalidArgumentException without it. Their effect is stored
+ * in the first group; they throw UnavailableException if that group does not answer.
+ *
+ * <pre>{@code
+ * KvCluster cluster = node.cluster();
+ * cluster.drain("kv-3", Duration.ofMinutes(10));
+ * ClusterStatus status = cluster.status();
+ * return status.canStop("kv-3");
+ * }</pre>
+ *
+ * <p>All methods may be called from any thread.
+ */
+public final class KvCluster {
+
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final Duration SHORTEST_DELAY = Duration.ofSeconds(1);
+  private static final Duration LONGEST_DELAY = Duration.ofDays(365);
+
+  private final Host host;
+  private final Replica first;
+  private final Placement placement;
+  private final Sharding sharding;
+  private final PlacementLoop loop;
+
+  KvCluster(Host host, Replica first, Placement placement, Sharding sharding, PlacementLoop loop) {
+    this.host = host;
+    this.first = first;
+    this.placement = placement;
+    this.sharding = sharding;
+    this.loop = loop;
+  }
+
+  /**
+   * Asks all nodes how they and their groups do. It needs no leader, and waits two seconds for a
+   * silent node.
+   */
+  public ClusterStatus status() {
+    first.state().serving().check();
+    return placement.survey(sharding.knownPlacement()).status();
+  }
+
+  /**
+   * What the placement loop has found in its last round, for metrics. Empty unless this node runs
+   * the loop, as the leader of the first group. Never blocks.
+   */
+  public Optional<ClusterStatus> lastStatus() {
+    return loop.newest();
+  }
+
+  /**
+   * Creates a further group on nodes that the cluster chooses, and waits until it has a leader. Use
+   * it through {@link KvGroups#route} and {@link KvGroups#sharded}, because its replicas may move.
+   * The call may be repeated. A group that was made by {@link KvGroups#add} is placed from now on.
+   *
+   * @param name as in {@link KvGroups#add}
+   * @throws GroupExistsException if several groups have this name
+   * @throws UnavailableException if the group has no leader before the timeout. It may still get
+   *     one
+   */
+  public void createGroup(String name, Duration timeout) {
+    KvGroups.checkName(name);
+    Deadline deadline = Deadline.after(timeout);
+    checkPlaced();
+    while (!isEntered(name, deadline)) {
+      pause(
+          deadline,
+          "group " + name + " was not created, because a node is silent or none takes replicas");
+    }
+    while (!placement.survey(sharding.knownPlacement()).group(name).hasQuorum()) {
+      pause(deadline, "group " + name + " has no leader yet");
+    }
+  }
+
+  /* A silent node could have a group of this name that was made by hand. */
+  private boolean isEntered(String name, Deadline deadline) {
+    return change(
+            deadline,
+            (catalog) -> {
+              PlacementProto.Builder next = catalog.content().toBuilder();
+              if (next.containsGroups(name)) {
+                return next;
+              }
+              Survey survey = placement.survey(catalog);
+              List<Census.View> found = survey.census().named(name);
+              if (found.size() > 1) {
+                throw new GroupExistsException(
+                    "several groups are named " + name + ": remove all but one");
+              }
+              PlacementProto.Group.Builder group =
+                  PlacementProto.Group.newBuilder().putAllVoters(survey.addresses(name));
+              if (found.isEmpty()
+                  && survey.census().told().containsAll(survey.members().keySet())
+                  && !sharding.knownGroups().contains(name)) {
+                group.setFounding(true);
+                PlacementPlan.founders(survey.layout(node -> false))
+                    .forEach(
+                        node ->
+                            group.putVoters(
+                                node, Objects.requireNonNull(survey.members().get(node))));
+              }
+              return group.getVotersCount() == 0 ? next : next.putGroups(name, group.build());
+            })
+        .containsGroups(name);
+  }
+
+  /**
+   * Moves all votes and all replicas of placed groups away from a node, and waits until that is
+   * done. The node goes on serving calls. It gets no replicas until {@link #undrain}, or until it
+   * has been silent for the repair delay.
+   *
+   * @throws InvalidArgumentException if the cluster has no such node
+   * @throws UnavailableException if the node still votes at the timeout, for example because too
+   *     few other nodes run. The drain goes on
+   */
+  public void drain(String node, Duration timeout) {
+    Deadline deadline = Deadline.after(timeout);
+    checkNode(node);
+    PlacementProto unused =
+        change(deadline, catalog -> catalog.content().toBuilder().putDrained(node, true));
+    while (true) {
+      ClusterStatus status = status();
+      List<String> left =
+          status.groups().stream()
+              .filter(group -> group.voters().contains(node))
+              .map(group -> group.name().isEmpty() ? "the first group" : group.name())
+              .toList();
+      if (left.isEmpty()) {
+        return;
+      }
+      pause(deadline, node + " still votes in " + left + " (placement: " + status.activity() + ")");
+    }
+  }
+
+  /** Lets a drained node have replicas again. Does nothing for any other name. */
+  public void undrain(String node) {
+    ArgumentChecks.notNull(node, "node");
+    change(next -> next.removeDrained(node));
+  }
+
+  /** Has the loop begin no further step until {@link #resume}. Copies under way go on. */
+  public void pause() {
+    change(next -> next.setPaused(true));
+  }
+
+  /** Ends a {@link #pause}. */
+  public void resume() {
+    change(next -> next.setPaused(false));
+  }
+
+  /**
+   * Sets how long a node may be silent before its replicas are replaced: 1 s to 365 days, 5 minutes
+   * by default. The time begins anew when the first group gets another leader.
+   */
+  public void setRepairDelay(Duration delay) {
+    ArgumentChecks.notNull(delay, "delay");
+    if (delay.compareTo(SHORTEST_DELAY) < 0 || delay.compareTo(LONGEST_DELAY) > 0) {
+      throw new InvalidArgumentException(
+          "the repair delay is "
+              + delay
+              + ", allowed are "
+              + SHORTEST_DELAY
+              + " to "
+              + LONGEST_DELAY);
+    }
+    change(next -> next.setRepairMillis(delay.toMillis()));
+  }
+
+  /**
+   * Names the zone of this node, such as its rack or data centre. The voters of each group are
+   * spread over the zones.
+   *
+   * @param zone 1 to 64 letters, digits, '-', '_' and '.'
+   */
+  public void setZone(String zone) {
+    ArgumentChecks.notNull(zone, "zone");
+    if (!zone.matches("[A-Za-z0-9._-]{1,64}")) {
+      throw new InvalidArgumentException(
+          "zone \""
+              + zone
+              + "\" is invalid: 1 to 64 letters, digits, '-', '_' and '.' are allowed");
+    }
+    change(next -> next.putZones(host.id(), zone));
+  }
+
+  private void checkNode(String node) {
+    ArgumentChecks.notNull(node, "node");
+    checkPlaced();
+    if (!first.seat().members().known().containsKey(node)) {
+      boolean unused = status().canStop(node); // a further group may still count it
+    }
+  }
+
+  private void checkPlaced() {
+    first.state().serving().check();
+    if (host.settings().replicas() == 0) {
+      throw new InvalidArgumentException(
+          "node " + host.id() + " places no replicas: start all nodes with replicas(count)");
+    }
+  }
+
+  private void change(UnaryOperator<PlacementProto.Builder> edit) {
+    checkPlaced();
+    PlacementProto unused =
+        change(
+            Deadline.after(host.settings().requestTimeout()),
+            catalog -> edit.apply(catalog.content().toBuilder()));
+  }
+
+  private PlacementProto change(
+      Deadline deadline, Function<PlacementCatalog, PlacementProto.Builder> edit) {
+    while (true) {
+      PlacementCatalog catalog = sharding.placement(deadline);
+      PlacementProto next = edit.apply(catalog).build();
+      try {
+        if (!next.equals(catalog.content())) {
+          sharding.replacePlacement(new PlacementCatalog(catalog.version(), next), deadline);
+        }
+        return next;
+      } catch (WriteConflictException e) {
+        pause(deadline, "the catalog of placement is changed by others all the time");
+      }
+    }
+  }
+
+  private static void pause(Deadline deadline, String why) {
+    Waiting.pause(Math.min(POLL_NANOS, deadline.remainingNanos()), "while replicas were placed");
+    if (deadline.hasPassed()) {
+      throw new UnavailableException(why, null);
+    }
+  }
+}

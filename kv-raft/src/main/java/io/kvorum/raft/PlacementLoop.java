@@ -1,0 +1,358 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.placement.Layout;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
+import io.kvorum.raft.internal.placement.PlacementPlan;
+import io.kvorum.raft.internal.placement.Step;
+import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.replica.Membership;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.shard.Sharding;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the placement true, in rounds on one thread. Every node starts and deletes its replicas as
+ * the catalog says. The leader of the first group also takes the steps of the {@link
+ * PlacementPlan}. A round begins with what the nodes tell, so any step may fail or be cut short.
+ */
+final class PlacementLoop {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PlacementLoop.class);
+  private static final Duration STEP = Duration.ofSeconds(10);
+
+  private final Host host;
+  private final Replica first;
+  private final KvGroups groups;
+  private final Placement placement;
+  private final Sharding sharding;
+  private final ExecutorService thread;
+  private volatile boolean closed;
+  private volatile @Nullable ClusterStatus newest;
+
+  // Of the round that is under way: there is one at a time.
+  private final Map<String, Long> silentSince = new HashMap<>();
+  private long term = -1;
+  private String trouble = "";
+
+  PlacementLoop(Host host, Replica first, KvGroups groups, Placement placement, Sharding sharding) {
+    this.host = host;
+    this.first = first;
+    this.groups = groups;
+    this.placement = placement;
+    this.sharding = sharding;
+    this.thread = Threads.pool("kvorum-" + host.id() + "-placement", 1);
+  }
+
+  /** Begins, if replicas are placed; once. */
+  void start() {
+    if (host.settings().replicas() > 0) {
+      later();
+    }
+  }
+
+  /** Breaks off the round. To be called while no replica is being started or deleted. */
+  synchronized void close() {
+    closed = true;
+    var unused = thread.shutdownNow();
+  }
+
+  /** What the last round has found; empty unless this node runs the loop. */
+  Optional<ClusterStatus> newest() {
+    return closed || !first.server().isReadyLeader()
+        ? Optional.empty()
+        : Optional.ofNullable(newest);
+  }
+
+  private void later() {
+    host.scheduler()
+        .later(
+            Math.min(host.settings().electionMin().toNanos() / 2, TimeUnit.SECONDS.toNanos(1)),
+            this::begin);
+  }
+
+  private synchronized void begin() {
+    if (!closed) {
+      thread.execute(this::round);
+    }
+  }
+
+  private void round() {
+    if (closed || !first.health().live().isYes()) {
+      return;
+    }
+    try {
+      attempt("following the catalog", this::followCatalog);
+      if (first.server().isReadyLeader()) {
+        attempt("planning", this::lead);
+      } else {
+        newest = null;
+        placement.tell("");
+      }
+    } finally {
+      later();
+    }
+  }
+
+  /* Nothing was promised to a caller, and the next round begins anew. */
+  private void attempt(String what, Runnable work) {
+    try {
+      work.run();
+    } catch (KvException | InvalidArgumentException | IllegalStateException e) {
+      String why = what + " has failed: " + e.getMessage();
+      if (!closed && !why.equals(trouble)) {
+        LOG.info("{}: {}", host.id(), why);
+      }
+      trouble = why;
+      placement.tell(why);
+    }
+  }
+
+  // ---- on every node --------------------------------------------------------------------------
+
+  private void followCatalog() {
+    PlacementCatalog known = sharding.knownPlacement();
+    placement.moving(
+        known.groups().entrySet().stream()
+            .filter(
+                group ->
+                    !group.getValue().containsVoters(host.id())
+                        || group.getValue().getOutgoing().equals(host.id()))
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet()));
+    if (first.caughtUp().behind().isPresent()
+        || known.groups().keySet().stream().allMatch(name -> isInStep(known, name))) {
+      return;
+    }
+    PlacementCatalog catalog = sharding.placement(Deadline.after(STEP));
+    Survey survey = placement.survey(catalog);
+    catalog
+        .groups()
+        .forEach(
+            (name, placed) -> {
+              if (!closed && !isInStep(catalog, name)) {
+                attempt(
+                    "placing group " + name + " on " + host.id(),
+                    () -> follow(name, placed, survey));
+              }
+            });
+  }
+
+  /* A replica that has failed for another reason than its removal is left to the operator. */
+  private boolean isInStep(PlacementCatalog catalog, String name) {
+    KvGroup own = groups.all().get(name);
+    if (!catalog.wants(name, host.id())) {
+      return own == null;
+    }
+    return own != null && !own.isRemoved();
+  }
+
+  private void follow(String name, PlacementProto.Group placed, Survey survey) {
+    Layout.Group group = survey.group(name);
+    if (groups.all().containsKey(name)) {
+      if (PlacementPlan.mayDiscard(group, host.id(), host.settings().replicas())) {
+        LOG.info("{}: its copy of group {} is not needed, and is deleted", host.id(), name);
+        groups.discard(name);
+      }
+    } else if (placed.getFounding()) {
+      KvGroup unused =
+          groups.add(
+              name,
+              placed.getVotersMap().entrySet().stream()
+                  .map(
+                      voter ->
+                          voter.getKey()
+                              + "="
+                              + (voter.getKey().equals(host.id())
+                                  ? host.settings().self().address()
+                                  : voter.getValue()))
+                  .collect(Collectors.joining(",")));
+    } else {
+      // The catalog may still name a voter that was just removed.
+      survey.census().named(name).stream()
+          .findFirst()
+          .filter(view -> view.has(host.id()) || placed.getIncoming().equals(host.id()))
+          .ifPresent(groups::join);
+    }
+  }
+
+  // ---- on the leader --------------------------------------------------------------------------
+
+  private void lead() {
+    if (term != first.server().term()) { // it has not watched the nodes under another leader
+      term = first.server().term();
+      silentSince.clear();
+    }
+    PlacementCatalog catalog = sharding.placement(Deadline.after(STEP));
+    Survey survey = placement.survey(catalog);
+    newest = survey.status();
+    long now = host.scheduler().ticker().nanos();
+    Set<String> silent = new TreeSet<>(survey.nodes().keySet());
+    silent.removeIf(survey.census()::hasAnswered);
+    silentSince.keySet().retainAll(silent);
+    silent.forEach(node -> silentSince.putIfAbsent(node, now));
+    if (!survey.dissenters().isEmpty()) {
+      placement.tell(
+          "waiting: "
+              + survey.dissenters()
+              + " do not run with replicas("
+              + host.settings().replicas()
+              + ")");
+      return;
+    } else if (FeatureLevel.of(first.state().store()) < Request.PLACEMENT_LEVEL) {
+      placement.tell("waiting: not all members are upgraded");
+      return;
+    }
+    PlacementProto.Builder next = catalog.content().toBuilder();
+    note(survey, next);
+    if (catalog.content().getPaused()) {
+      store(catalog, next);
+      placement.tell("paused");
+      return;
+    }
+    Layout layout =
+        survey.layout(
+            node -> now - silentSince.getOrDefault(node, now) >= catalog.repairDelay().toNanos());
+    List<Step> steps = PlacementPlan.next(layout);
+    steps.forEach(step -> note(step, next));
+    store(catalog, next);
+    placement.tell(describe(layout, steps, catalog));
+    for (Step step : steps) {
+      // A step can take seconds, and the operator may have paused the loop or drained a node.
+      if (closed
+          || !first.server().isReadyLeader()
+          || !sharding.knownPlacement().content().getDrainedMap().equals(next.getDrainedMap())
+          || sharding.knownPlacement().content().getPaused()) {
+        return;
+      }
+      attempt(step.toString(), () -> take(step, survey));
+    }
+  }
+
+  /* The catalog follows the groups: their own logs say who votes. Groups with routes are adopted. */
+  private void note(Survey survey, PlacementProto.Builder next) {
+    Set<String> names = new TreeSet<>(next.getGroupsMap().keySet());
+    names.addAll(sharding.knownGroups());
+    for (String name : names) {
+      Layout.Group group = survey.group(name);
+      if (group.leader() != null) {
+        next.putGroups(
+            name,
+            PlacementProto.Group.newBuilder()
+                .putAllVoters(survey.addresses(name))
+                .setIncoming(Objects.toString(group.incoming(), ""))
+                .build());
+      }
+    }
+  }
+
+  private static void note(Step step, PlacementProto.Builder next) {
+    if (step.kind() == Step.Kind.FORGET) {
+      next.removeDrained(step.node());
+    } else if (!step.group().equals(Layout.FIRST) && step.kind() != Step.Kind.LEAD) {
+      PlacementProto.Group.Builder group = next.getGroupsOrThrow(step.group()).toBuilder();
+      if (step.kind() == Step.Kind.REMOVE) {
+        group.setOutgoing(step.node());
+      } else {
+        group.setIncoming(step.kind() == Step.Kind.ADD ? step.node() : "");
+      }
+      next.putGroups(step.group(), group.build());
+    }
+  }
+
+  private void store(PlacementCatalog catalog, PlacementProto.Builder next) {
+    PlacementProto content = next.build();
+    if (!content.equals(catalog.content())) {
+      sharding.replacePlacement(
+          new PlacementCatalog(catalog.version(), content), Deadline.after(STEP));
+    }
+  }
+
+  private String describe(Layout layout, List<Step> steps, PlacementCatalog catalog) {
+    List<String> parts = new ArrayList<>();
+    steps.forEach(step -> parts.add(step.toString()));
+    for (Layout.Group group : layout.groups()) {
+      if (group.incoming() != null) {
+        parts.add("copying group " + group.name() + " to " + group.incoming());
+      }
+    }
+    for (Layout.Node node : layout.nodes().values()) {
+      if (node.presence() == Layout.Presence.AWAY) {
+        parts.add("waiting up to " + catalog.repairDelay().toSeconds() + " s for " + node.id());
+      }
+    }
+    return parts.isEmpty() ? "idle" : String.join("; ", parts);
+  }
+
+  private void take(Step step, Survey survey) {
+    LOG.info("{}: {}", host.id(), step);
+    String node = step.node();
+    long millis = STEP.toMillis();
+    if (step.group().equals(Layout.FIRST)) {
+      takeInFirst(step, survey);
+    } else if (step.kind() == Step.Kind.REMOVE) {
+      // Its calls would fail with its replica, so it first learns from the catalog to ask others.
+      if (!survey.servesOwnCalls(node, step.group())) {
+        askLeader(step.group(), survey, new PeerRequest.RemoveMember(node, millis));
+      }
+    } else if (step.kind() == Step.Kind.LEAD) {
+      askLeader(step.group(), survey, new PeerRequest.Transfer(node, millis));
+    }
+  }
+
+  private void takeInFirst(Step step, Survey survey) {
+    Membership membership = first.membership();
+    String node = step.node();
+    String address = survey.members().getOrDefault(node, "");
+    long millis = STEP.toMillis();
+    if (step.kind() == Step.Kind.ADD) {
+      await(membership.changeHere(new PeerRequest.AddMember(node, address, millis)));
+    } else if (step.kind() == Step.Kind.FORGET) {
+      await(membership.changeHere(new PeerRequest.RemoveMember(node, millis)));
+    } else {
+      await(membership.demote(node, STEP));
+      if (survey.census().hasAnswered(node)) { // it would ask for that itself, but later
+        await(membership.changeHere(new PeerRequest.AddMember(node, address, millis, true)));
+      }
+    }
+  }
+
+  private void askLeader(String group, Survey survey, PeerRequest request) {
+    String leader = Objects.requireNonNull(survey.group(group).leader());
+    PeerLinks links = first.seat().links().inGroup(host.settings().groupId(group), survey::members);
+    if (await(links.ask(leader, request)) instanceof PeerAnswer.Refused refused) {
+      throw new UnavailableException(refused.why(), null);
+    }
+  }
+
+  private static <T> T await(CompletableFuture<T> work) {
+    return Waiting.until(Deadline.after(STEP), work, UnavailableException::new);
+  }
+}

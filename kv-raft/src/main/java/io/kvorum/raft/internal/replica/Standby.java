@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+
+/**
+ * Keeps a node in its first group while replicas are placed, with or without a vote. A node that
+ * the leader does not count, because it was away for long, asks to be a learner again.
+ */
+final class Standby {
+
+  private static final int LOOKS_IN_A_TIMEOUT = 6;
+  private static final long ANSWER_MILLIS = 2_000;
+  private static final long ADD_MILLIS = 10_000;
+
+  private final NodeSettings settings;
+  private final GroupSeat seat;
+  private final GroupServer server;
+  private final AtomicBoolean asking = new AtomicBoolean();
+
+  Standby(NodeSettings settings, GroupSeat seat) {
+    this.settings = settings;
+    this.seat = seat;
+    this.server = seat.server();
+  }
+
+  /** Looks now and then, until the timer is closed. */
+  void begin(Scheduler scheduler) {
+    server.standBy();
+    scheduler.every(
+        settings.electionMin().toNanos() / LOOKS_IN_A_TIMEOUT,
+        () -> {
+          server.standBy();
+          if (server.isElected()) {
+            seat.roster().settleLearners();
+          }
+        });
+    scheduler.every(settings.electionMax().toNanos(), this::look);
+  }
+
+  /* A replica that has not been admitted yet asks through its Joiner. */
+  private void look() {
+    boolean isCounted =
+        server.leader().isPresent() && seat.members().all().containsKey(server.self());
+    if (isCounted
+        || !server.isAlive()
+        || !seat.eligibility().isComplete()
+        || asking.getAndSet(true)) {
+      return;
+    }
+    Set<String> addresses = new TreeSet<>(seat.members().known().values());
+    addresses.addAll(settings.join());
+    addresses.remove(settings.self().address());
+    Set<String> leaders = ConcurrentHashMap.newKeySet();
+    CompletableFuture<Void> unused =
+        each(
+                addresses,
+                address ->
+                    members(address)
+                        .thenAccept(
+                            told ->
+                                told.members().values().stream()
+                                    .filter(
+                                        member ->
+                                            member.leads() && !member.id().equals(server.self()))
+                                    .forEach(member -> leaders.add(member.address()))))
+            .thenCompose(nothing -> each(leaders, this::rejoin))
+            .whenComplete((nothing, error) -> asking.set(false));
+  }
+
+  /* Never fails: the next look asks again. */
+  private static CompletableFuture<Void> each(
+      Set<String> addresses, Function<String, CompletableFuture<?>> question) {
+    return CompletableFuture.allOf(
+            addresses.stream().map(question).toArray(CompletableFuture<?>[]::new))
+        .exceptionally(silence -> null);
+  }
+
+  private CompletableFuture<?> rejoin(String leader) {
+    return members(leader)
+        .thenCompose(
+            told -> {
+              seat.eligibility()
+                  .follows(told.addresses().keySet()); // its log may name none of them
+              return ask(
+                  leader,
+                  new PeerRequest.AddMember(
+                      server.self(), settings.self().address(), ADD_MILLIS, true),
+                  ADD_MILLIS);
+            });
+  }
+
+  private CompletableFuture<PeerAnswer.Members> members(String address) {
+    return ask(address, new PeerRequest.AskMembers(), ANSWER_MILLIS)
+        .thenApply(
+            answer -> {
+              if (answer instanceof PeerAnswer.Members told
+                  && told.group().equals(server.group())) {
+                return told;
+              }
+              throw new UnavailableException(address + " tells no members of this group", null);
+            });
+  }
+
+  private CompletableFuture<PeerAnswer> ask(String address, PeerRequest request, long millis) {
+    return seat.links().ask(address, request).orTimeout(millis, TimeUnit.MILLISECONDS);
+  }
+}

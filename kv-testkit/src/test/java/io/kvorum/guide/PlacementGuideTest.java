@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.guide;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.ClusterStatus;
+import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.FreePorts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the page about placement shows, done. */
+class PlacementGuideTest {
+
+  @TempDir Path folder;
+
+  @Test
+  @Tag("slow")
+  void aNodeIsDrained() {
+    List<String> at = FreePorts.choose(2).stream().map(port -> "127.0.0.1:" + port).toList();
+    String seeds = at.get(0);
+    KvNode.builder().dataDir(folder.resolve("0")).peer("kv-0", seeds).seeds(seeds).init();
+    try (KvNode first =
+            KvNode.builder()
+                .dataDir(folder.resolve("0"))
+                .peer("kv-0", seeds)
+                .seeds(seeds)
+                .replicas(1)
+                .start();
+        KvNode other =
+            KvNode.builder()
+                .dataDir(folder.resolve("3"))
+                .peer("kv-3", at.get(1))
+                .seeds(seeds)
+                .replicas(1)
+                .start()) {
+      await().atMost(Duration.ofMinutes(1)).until(() -> other.ready().isYes());
+      assertThat(PlacementGuide.drain(first)).isTrue();
+      assertThat(first.cluster().status().canStop("kv-0")).isFalse();
+      assertThatThrownBy(() -> first.cluster().drain("kv-9", Duration.ofSeconds(1)))
+          .isInstanceOf(InvalidArgumentException.class);
+      other.cluster().setZone("east");
+      other.cluster().undrain("kv-3");
+      assertThat(other.cluster().status().toString())
+          .contains("node.kv-3: " + at.get(1) + ", up, zone east, votes in none");
+    }
+  }
+
+  @Test
+  void aGroupIsCreatedByItsName() {
+    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    KvNode.builder().dataDir(folder).peer("kv-0", address).seeds(address).init();
+    try (KvNode node = PlacementGuide.start(folder, "kv-0", address, address)) {
+      byte[] key = "a".getBytes(UTF_8);
+      var unused = PlacementGuide.orders(node).put(key, key);
+      assertThat(PlacementGuide.orders(node).get(key)).isEqualTo(key);
+      assertThat(node.cluster().status().groups())
+          .extracting(ClusterStatus.Group::lacking)
+          .containsExactly(2, 2);
+      await().atMost(Duration.ofMinutes(1)).until(() -> node.cluster().lastStatus().isPresent());
+    }
+  }
+}

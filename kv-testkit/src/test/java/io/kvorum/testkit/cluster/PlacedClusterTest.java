@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.ClusterStatus;
+import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.FreePorts;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Nodes with one configuration come and go under writes, and nobody changes the members. */
+@Tag("slow")
+@Timeout(600)
+final class PlacedClusterTest {
+
+  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final List<String> FIRST_THREE = List.of("kv-0", "kv-1", "kv-2");
+
+  @TempDir Path folder;
+
+  private final List<String> addresses =
+      FreePorts.choose(10).stream().map(port -> "127.0.0.1:" + port).toList();
+  private final Map<Integer, KvNode> nodes = new ConcurrentHashMap<>();
+  private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean writes = new AtomicBoolean(true);
+  private CompletableFuture<Void> writer = CompletableFuture.completedFuture(null);
+
+  @AfterEach
+  void closeAll() {
+    writes.set(false);
+    nodes.values().parallelStream().forEach(KvNode::close);
+  }
+
+  @Test
+  void threeNodesBecomeTenAndThreeAgain() {
+    builder(0).replicas(3).init();
+    start(0, 1, 2);
+    awaitVoters(FIRST_THREE);
+    write(node(0).kv());
+    start(3, 4, 5, 6, 7, 8, 9);
+    awaitVoters(FIRST_THREE);
+    assertThat(node(0).members().values())
+        .filteredOn(member -> member.role() == GroupMember.Role.LEARNER)
+        .hasSize(7);
+    var unused = node(9).kv().put(bytes("by a learner"), bytes("x"));
+    assertThat(node(8).kv().get(bytes("by a learner"))).isEqualTo(bytes("x"));
+
+    stop(9, 8, 7, 6, 5, 4, 3);
+    awaitMoreWrites();
+    node(0).cluster().setRepairDelay(Duration.ofSeconds(1));
+    until(() -> node(0).members().size() == 3);
+    node(0).cluster().setRepairDelay(Duration.ofHours(1));
+
+    start(3); // on the volume of a learner that was forgotten
+    assertNothingLost(node(3).kv());
+  }
+
+  @Test
+  void aLostVoterIsReplacedAndTakenInAgain() {
+    String listed =
+        IntStream.range(0, 3)
+            .mapToObj(i -> "kv-" + i + "=" + addresses.get(i))
+            .collect(Collectors.joining(","));
+    IntStream.range(0, 3).forEach(i -> nodes.put(i, plain(i).group(listed).start()));
+    node(0).awaitLeader(PATIENCE);
+    assertThatThrownBy(() -> node(0).cluster().pause())
+        .isInstanceOf(InvalidArgumentException.class);
+    for (int i = 0; i < 3; i++) { // the running cluster switches over
+      stop(i);
+      start(i);
+    }
+    start(3);
+    write(node(3).kv());
+
+    node(3).cluster().pause();
+    node(3).cluster().setRepairDelay(Duration.ofSeconds(1));
+    stop(1);
+    until(() -> node(3).cluster().status().activity().equals("paused"));
+    ClusterStatus status = node(3).cluster().status();
+    assertThat(status.groups().get(0).voters()).isEqualTo(FIRST_THREE);
+    assertThat(status.groups().get(0).lacking()).isPositive();
+    assertThat(status.canStop("kv-0")).isFalse();
+    assertThat(status.canStop("kv-3")).isTrue();
+    node(3).cluster().resume();
+    awaitVoters(List.of("kv-0", "kv-2", "kv-3"));
+    node(3).cluster().setRepairDelay(Duration.ofHours(1));
+
+    start(1); // its log still counts it as a voter
+    awaitVoters(FIRST_THREE);
+
+    stop(1, 2); // the demoted node must outlive a time without a leader
+    until(() -> node(3).leader().isEmpty());
+    start(1, 2);
+    until(() -> node(3).ready().isYes());
+    awaitMoreWrites();
+    assertNothingLost(node(3).kv());
+    assertThat(nodes.values()).allMatch(node -> node.failure().isEmpty());
+  }
+
+  @Test
+  void furtherGroupsAreRepairedAndDrained() {
+    builder(0).replicas(3).init();
+    start(0, 1, 2, 3);
+    awaitVoters(FIRST_THREE);
+    node(0).cluster().createGroup("a", PATIENCE);
+    node(3).cluster().createGroup("b", PATIENCE);
+    node(0).groups().route(Routes.all("a").from(bytes("5"), "b"));
+    write(node(0).groups().sharded());
+    awaitMoreWrites();
+
+    until(() -> !node(3).groups().all().isEmpty());
+    node(0).cluster().setRepairDelay(Duration.ofSeconds(1));
+    stop(3);
+    awaitVoters(FIRST_THREE);
+    node(0).cluster().setRepairDelay(Duration.ofHours(1));
+
+    start(3); // with copies that are outdated
+    node(0).cluster().drain("kv-1", PATIENCE);
+    awaitVoters(List.of("kv-0", "kv-2", "kv-3"));
+    until(() -> node(1).groups().all().isEmpty());
+    awaitMoreWrites();
+    assertNothingLost(node(1).groups().sharded());
+  }
+
+  private KvNode.Builder plain(int i) {
+    return KvNode.builder()
+        .dataDir(folder.resolve("kv-" + i))
+        .peer("kv-" + i, addresses.get(i))
+        .requestTimeout(Duration.ofMinutes(1));
+  }
+
+  private KvNode.Builder builder(int i) {
+    return plain(i).seeds(String.join(",", addresses.subList(0, 3)));
+  }
+
+  private void start(int... numbers) {
+    IntStream.of(numbers).forEach(i -> nodes.put(i, builder(i).replicas(3).start()));
+    IntStream.of(numbers).forEach(i -> until(() -> node(i).ready().isYes()));
+  }
+
+  private void stop(int... numbers) {
+    IntStream.of(numbers).forEach(i -> Objects.requireNonNull(nodes.remove(i)).close());
+  }
+
+  private KvNode node(int i) {
+    return Objects.requireNonNull(nodes.get(i));
+  }
+
+  private void awaitVoters(List<String> voters) {
+    until(
+        () ->
+            node(0).cluster().status().groups().stream()
+                .allMatch(group -> group.voters().equals(voters) && group.lacking() == 0));
+  }
+
+  private void until(BooleanSupplier condition) {
+    try {
+      await().atMost(PATIENCE).until(condition::getAsBoolean);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(
+          node(0).cluster().status()
+              + "\n"
+              + nodes.values().stream()
+                  .map(node -> node.id() + ": " + node.ready().reason())
+                  .toList(),
+          e);
+    }
+  }
+
+  private void write(ReplicatedKv kv) {
+    writer =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; writes.get(); i++) {
+                String key = i % 10 + "/" + i;
+                try {
+                  var unused = kv.put(bytes(key), bytes(key));
+                  acknowledged.add(key);
+                } catch (UnavailableException | OutcomeUnknownException e) {
+                  // not acknowledged
+                }
+                LockSupport.parkNanos(20_000_000); // a light load
+              }
+            },
+            task -> new Thread(task, "writer").start());
+  }
+
+  private void awaitMoreWrites() {
+    int before = acknowledged.size();
+    until(() -> acknowledged.size() > before + 10 || writer.isDone());
+  }
+
+  private void assertNothingLost(ReplicatedKv kv) {
+    writes.set(false);
+    writer.join();
+    assertThat(acknowledged).isNotEmpty();
+    Set<String> found = new HashSet<>();
+    try (MvccCursor cursor = kv.openCursor(KeyRange.all(), false, ReadOptions.linearizable())) {
+      while (cursor.next()) {
+        found.add(new String(cursor.key(), UTF_8));
+      }
+    }
+    assertThat(found).containsAll(acknowledged);
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}
