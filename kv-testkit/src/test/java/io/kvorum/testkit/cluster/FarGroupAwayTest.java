@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 final class FarGroupAwayTest {
 
+  private static final int MORE_THAN_A_PAGE = 300;
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final Duration A_LITTLE = Duration.ofSeconds(3);
   private static final byte[] HERE = "a".getBytes(UTF_8);
@@ -69,6 +71,10 @@ final class FarGroupAwayTest {
     cluster.awaitLeader().groups().route(Routes.all("g0").from("k".getBytes(UTF_8), "g2"));
     kv = cluster.node("n1").groups().sharded();
     kv.write(List.of(Mutation.put(HERE, HERE), Mutation.put(AWAY, AWAY)));
+    kv.write(
+        IntStream.range(0, MORE_THAN_A_PAGE)
+            .<Mutation>mapToObj(i -> Mutation.put(("z" + i).getBytes(UTF_8), AWAY))
+            .toList());
     ts = kv.readTimestamp();
     kv = kv.withTimeout(TIMEOUT);
     cursor =
@@ -95,7 +101,9 @@ final class FarGroupAwayTest {
     calls.put("scanPage", kv -> kv.scanPage(KeyRange.from(AWAY), false, 10, ReadOptions.at(ts)));
     calls.put("openStream", kv -> kv.openStream(AWAY));
     calls.put("openCursor", kv -> kv.openCursor(KeyRange.all()));
-    calls.put("a step of a cursor that was open", kv -> cursor.next());
+    calls.put(
+        "a step of a cursor that was open",
+        kv -> IntStream.range(0, MORE_THAN_A_PAGE).allMatch(i -> cursor.next()));
     calls.put("readTimestamp", ReplicatedKv::readTimestamp);
     calls.put("put", kv -> kv.put(AWAY, HERE));
     calls.put("put with a time to live", kv -> kv.write(List.of(expiring())));
