@@ -13,7 +13,10 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.node.GroupCalls;
 import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.LoneStart;
+import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.RaftPort;
 import io.kvorum.raft.internal.replica.LocalStoreView;
@@ -37,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -73,15 +77,25 @@ public final class KvNode implements AutoCloseable {
   private static final long CALLBACK_SECONDS = 10;
   private static final long CLOSE_SECONDS = 120;
 
-  private final Host host;
-  private final Replica group;
-  private final KvGroup first;
-  private final KvGroups groups;
-  private final MvccStore localView;
+  private final Object lifecycle = new Object(); // held while the parts are closed or replaced
+  private final AtomicBoolean isClosing = new AtomicBoolean();
+  private boolean isOpen; // guarded by lifecycle
+
+  // Replaced at most once, when a lone founder joins the group that calls it.
+  private volatile Host host;
+  private volatile Replica group;
+  private volatile KvGroup first;
+  private volatile KvGroups groups;
+  private final LocalStoreView localView;
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
 
   /** Starts the node; {@code opened} gets all that it opens, and is closed with its first group. */
   KvNode(Host host, Opened opened) throws IOException {
+    this.localView = new LocalStoreView(host.privateStore(), host.reserve());
+    open(host, opened);
+  }
+
+  private void open(Host host, Opened opened) throws IOException {
     this.host = host;
     this.group =
         Replica.open(
@@ -92,15 +106,19 @@ public final class KvNode implements AutoCloseable {
     AutoCloseable unused = opened.add(this::finishCallbacks);
     this.first = KvGroup.of(host.settings().cluster(), group);
     this.groups = new KvGroups(host, group.seat().port(), group);
-    this.localView = new LocalStoreView(host.privateStore(), host.reserve());
     new SplitBrain(
-            group.server(), group.state(), host.directory().identity(), host.settings().bootstrap())
+            group,
+            host.directory().identity(),
+            host.settings().bootstrap(),
+            () -> groups.all().isEmpty() && backupAge().isEmpty(),
+            call -> Threads.start("kvorum-" + id() + "-join", () -> joinCaller(call, opened)))
         .watch(group.seat().port().calls());
     RouteCalls.register(group.dispatcher(), groups, host.threads().users());
     group.start();
     groups.start();
     groups.watchOver();
     host.keeper().start();
+    isOpen = true;
   }
 
   /**
@@ -431,7 +449,8 @@ public final class KvNode implements AutoCloseable {
    */
   @Override
   public void close() {
-    boolean isFirst = serving().close();
+    boolean isFirst = !isClosing.getAndSet(true);
+    boolean unusedFirst = serving().close();
     if (isFirst) {
       Threads.start("kvorum-" + id() + "-close", this::shutDown);
     }
@@ -449,8 +468,9 @@ public final class KvNode implements AutoCloseable {
   /* In a thread of its own, so that an interrupt of the caller's leaves nothing half closed. */
   private void shutDown() {
     try {
-      groups.close(); // first: their last moment needs the commits of the first group
-      group.close();
+      synchronized (lifecycle) {
+        closeParts();
+      }
       closed.complete(null);
     } catch (Throwable e) {
       // The stores may have to stay open. The threads of the node end all the same.
@@ -463,6 +483,48 @@ public final class KvNode implements AutoCloseable {
       threads.undo(e);
       closed.completeExceptionally(e);
     }
+  }
+
+  private void closeParts() {
+    if (isOpen) {
+      isOpen = false;
+      boolean unused = serving().close();
+      groups.close(); // first: their last moment needs the commits of the first group
+      group.close();
+    }
+  }
+
+  /* A lone founder gives up its empty history, and starts again as a member of the caller's group. */
+  private void joinCaller(GroupCalls.Call call, Opened opened) {
+    Replica alone = group;
+    NodeSettings settings = host.settings();
+    try {
+      synchronized (lifecycle) {
+        if (isClosing.get()) {
+          return;
+        }
+        // This look decides: the log has stopped by then, so no write can slip in behind it.
+        AtomicBoolean isEmpty = new AtomicBoolean();
+        AutoCloseable unused =
+            opened.add(() -> isEmpty.set(!SplitBrain.holdsWrites(alone.state().store())));
+        closeParts();
+        LoneStart.giveUp(settings, call, isEmpty.get() && groups.all().isEmpty());
+        NodeStart.start(settings, (again, parts) -> takeOver(alone, again, parts));
+      }
+    } catch (RuntimeException | Error e) {
+      LOG.error("{}: the group of {} was not joined", id(), call.caller(), e);
+      boolean unused = alone.state().serving().fail(e);
+      boolean unusedToo = serving().fail(e);
+      Optional.ofNullable(settings.listener()).ifPresent(listener -> listener.failed(e));
+    }
+  }
+
+  private KvNode takeOver(Replica alone, Host again, Opened opened) throws IOException {
+    open(again, opened);
+    localView.redirect(again.privateStore(), again.reserve());
+    alone.state().observation().times().addAllTo(group.state().observation().times());
+    alone.kv().redirect(group.kv());
+    return this;
   }
 
   /* What they read is still open; bounded, and the stores wait for a read that takes longer. */

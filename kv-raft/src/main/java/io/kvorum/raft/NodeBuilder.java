@@ -357,7 +357,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
               + " another one, or clear the flag with Thread.interrupted()",
           null);
     }
-    return Threads.call("kvorum-" + id + "-start", () -> NodeStart.start(settings));
+    return Threads.call("kvorum-" + id + "-start", () -> NodeStart.start(settings, KvNode::new));
   }
 
   /** Checks what only the whole description tells. */

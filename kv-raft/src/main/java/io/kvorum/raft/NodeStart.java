@@ -29,23 +29,28 @@ final class NodeStart {
   private final NodeSettings settings;
   private final Opened opened = new Opened();
 
+  /** Opens the groups of a node on what they share. */
+  interface Opening {
+    KvNode open(Host host, Opened opened) throws IOException;
+  }
+
   private NodeStart(NodeSettings settings) {
     this.settings = settings;
   }
 
-  static KvNode start(NodeSettings given) {
+  static KvNode start(NodeSettings given, Opening node) {
     HostProcess.protect();
     NodeSettings settings = given.bootstrap() == Bootstrap.LONE ? LoneStart.resolve(given) : given;
     if (!settings.join().isEmpty()) {
-      return new NodeStart(Joining.withMembers(settings)).run();
+      return new NodeStart(Joining.withMembers(settings)).run(node);
     }
     if (settings.self().port() != 0) {
-      return new NodeStart(settings).run();
+      return new NodeStart(settings).run(node);
     }
     // Between choosing a free port and listening on it somebody else may take it.
     for (int attempt = 1; ; attempt++) {
       try {
-        return new NodeStart(settings.withPort(ListenAddress.probe(settings.self()))).run();
+        return new NodeStart(settings.withPort(ListenAddress.probe(settings.self()))).run(node);
       } catch (AddressInUseException e) {
         if (attempt == PORT_ATTEMPTS) {
           throw e;
@@ -54,10 +59,10 @@ final class NodeStart {
     }
   }
 
-  private KvNode run() {
+  private KvNode run(Opening node) {
     NodeMemory memory = NodeMemory.of(settings);
     try {
-      return new KvNode(Host.open(settings, memory, opened), opened);
+      return node.open(Host.open(settings, memory, opened), opened);
     } catch (IOException | RuntimeException | Error e) {
       opened.undo(e);
       if (e instanceof KvException || e instanceof InvalidArgumentException) {

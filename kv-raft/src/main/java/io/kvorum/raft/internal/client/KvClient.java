@@ -39,7 +39,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
@@ -57,12 +60,13 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
   private static final byte[] FIRST_KEY = {0};
   private static final TimeObservers UNTIMED = new TimeObservers();
 
-  private final Router router;
-  private final Transactions transactions;
-  private final CallThreads threads;
-  private final TimeObservers times;
+  private volatile Router router;
+  private volatile Transactions transactions;
+  private volatile CallThreads threads;
+  private volatile TimeObservers times;
   private final Duration timeout;
   private final @Nullable Deadline end; // of the call whose steps this client makes
+  private volatile @Nullable Set<KvClient> family; // redirected together; weak, and its own lock
 
   KvClient(
       Router router,
@@ -720,6 +724,41 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
   @Override
   public ReplicatedKv withTimeout(Duration newTimeout) {
     Deadline.checkTimeout(newTimeout, "timeout");
-    return new KvClient(router, threads, times, newTimeout, null);
+    KvClient derived = new KvClient(router, threads, times, newTimeout, null);
+    Set<KvClient> all = family;
+    if (all != null) {
+      synchronized (all) {
+        derived.callLike(this);
+        derived.family = all;
+        all.add(derived);
+      }
+    }
+    return derived;
+  }
+
+  /** Allows {@link #redirect}; before the client is handed out. */
+  public void prepareRedirect() {
+    Set<KvClient> all = Collections.newSetFromMap(new WeakHashMap<>());
+    all.add(this);
+    family = all;
+  }
+
+  /**
+   * Has this client of a closed replica, and all that was made of it, call the replica that has
+   * taken its place. A call that meets parts of both is refused by the closed one.
+   */
+  public void redirect(KvClient next) {
+    Set<KvClient> all = Objects.requireNonNull(family);
+    synchronized (all) {
+      router.leases().redirect(next.router.leases());
+      all.forEach(client -> client.callLike(next));
+    }
+  }
+
+  private void callLike(KvClient other) {
+    threads = other.threads;
+    times = other.times;
+    transactions = other.transactions;
+    router = other.router;
   }
 }

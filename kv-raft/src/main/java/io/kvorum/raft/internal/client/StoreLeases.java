@@ -23,12 +23,12 @@ public final class StoreLeases implements LeaseLog {
   private static final String ONLY_GROUP = "";
 
   private final String replica;
-  private final Serving serving;
-  private final LostLeases losses;
+  private volatile Serving serving;
+  private volatile LostLeases losses;
   private final SkippedTime skipped;
-  private final Object store;
+  private volatile Object store;
   private final Function<KeyRange, List<String>> routes;
-  private final Function<String, GroupWrites> groups;
+  private volatile Function<String, GroupWrites> groups;
 
   /** Of one group. */
   public StoreLeases(
@@ -105,5 +105,13 @@ public final class StoreLeases implements LeaseLog {
   @Override
   public void lost(Loss loss, String details) {
     losses.lost(replica, loss, details);
+  }
+
+  /** See {@link KvClient#redirect}. */
+  void redirect(StoreLeases next) {
+    losses = next.losses;
+    store = next.store;
+    groups = next.groups;
+    serving = next.serving;
   }
 }

@@ -31,6 +31,11 @@ public final class TimeObservers {
     any = true;
   }
 
+  /** Adds all of them to the observers of another replica. */
+  public void addAllTo(TimeObservers other) {
+    all.forEach(other::add);
+  }
+
   /** Removes one; it may still be told what is under way. */
   public synchronized void remove(TimeObserver observer) {
     all.remove(observer);

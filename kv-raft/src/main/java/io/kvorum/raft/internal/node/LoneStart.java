@@ -2,12 +2,14 @@
 package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.member.PeerIncarnations;
 import io.kvorum.raft.internal.protocol.Addressed;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.rpc.RpcServer;
 import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -61,6 +63,33 @@ public final class LoneStart {
             .map(ReplicaIdentity::calledBy)
             .orElseGet(() -> new LoneStart(settings).listen());
     return group.isEmpty() ? settings : settings.calledBy(group);
+  }
+
+  /**
+   * Prepares the directory of a closed lone founder to join the group that has called it. The
+   * node-local store stays. Durable on return.
+   *
+   * @param isEmpty whether the founder has acknowledged no write
+   * @throws io.kvorum.api.StoreFailedException if it has; its data stay, and it starts no more
+   */
+  public static void giveUp(NodeSettings settings, GroupCalls.Call call, boolean isEmpty) {
+    try (DataDirectory directory = DataDirectory.open(settings)) {
+      directory.identity().fence(call.caller()); // half of a directory must not start either
+      if (!isEmpty) {
+        throw directory.identity().fenced(call.caller());
+      }
+      DurableFiles.deleteTree(directory.store());
+      DurableFiles.deleteTree(directory.raft());
+      PeerIncarnations.forget(directory.root());
+      directory.identity().beginToJoin(call.addresses());
+    } catch (IOException e) {
+      throw DataDirectory.unusable(settings.dataDir(), e);
+    }
+    LOG.warn(
+        "{}: {} counts this replica as a member, and nothing was written here: it joins that group at {}",
+        settings.self().id(),
+        call.caller(),
+        call.addresses());
   }
 
   private List<String> listen() {

@@ -276,6 +276,14 @@ public final class ReplicaIdentity implements Memory {
     store();
   }
 
+  /** Makes this a new directory, whose replica joins the group at these addresses. */
+  void beginToJoin(List<String> group) {
+    properties.keySet().retainAll(Set.of(CLUSTER, REPLICA));
+    properties.setProperty(REMEMBERS, "false");
+    properties.setProperty(CALLED_BY, String.join(" ", group));
+    store();
+  }
+
   /** Tells the owner why this replica does not run. */
   public StoreFailedException fenced(String caller) {
     return new StoreFailedException(

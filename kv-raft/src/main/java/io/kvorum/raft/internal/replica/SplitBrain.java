@@ -1,34 +1,81 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.replica;
 
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.interpret.RecordedCommit;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.node.Bootstrap;
 import io.kvorum.raft.internal.node.GroupCalls;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
- * Stops a lone founder that a group calls only after its start, for example when a partition ends.
- * Both have served under one name, so an operator must decide what becomes of the founder's writes.
+ * Handles a lone founder that a group calls only after its start, for example when a partition
+ * ends. A founder without writes joins that group. One with writes stops, because an operator must
+ * decide what becomes of them.
+ *
+ * @param isUnused whether nothing else of the node depends on the founder's history
+ * @param join has the node join the caller's group; it must not block
  */
 public record SplitBrain(
-    GroupServer server, ReplicaState state, ReplicaIdentity identity, Bootstrap bootstrap) {
+    Replica replica,
+    ReplicaIdentity identity,
+    Bootstrap bootstrap,
+    BooleanSupplier isUnused,
+    Consumer<GroupCalls.Call> join) {
 
   /** Begins; once. */
   public void watch(GroupCalls calls) {
+    GroupServer server = replica.server();
+    if (bootstrap == Bootstrap.LONE && !holdsWrites(replica.state().store())) {
+      replica.kv().prepareRedirect();
+    }
     calls.listen(
         () ->
             server.isElected()
                 && server.voters().current().equals(Set.of(server.self()))
-                && !state.serving().isClosing(),
-        this::stops);
+                && !replica.state().serving().isClosing(),
+        this::takes);
   }
 
-  private boolean stops(GroupCalls.Call call, PeerIdentity sender) {
-    if (!GroupCalls.isBelieved(sender) || !isOfAnotherGroup(call)) {
+  /** Whether a write has ever changed the store. The watermark rises only behind a write. */
+  public static boolean holdsWrites(CheckpointableStore store) {
+    if (RecordedCommit.oldest(store).isPresent()
+        || store.minRetainedTs() > 0
+        || StateReads.routes(store).isPresent()) {
+      return true;
+    }
+    try (MvccCursor keys = store.openCursor(KeyRange.all(), MvccStore.LATEST, false)) {
+      return keys.next();
+    }
+  }
+
+  private boolean takes(GroupCalls.Call call, PeerIdentity sender) {
+    ReplicaState state = replica.state();
+    Lineage.History own = Lineage.of(state.store()).current().orElse(null);
+    // A founder without a history has one in a moment, and the group calls again.
+    if (!GroupCalls.isBelieved(sender) || own == null || !isOfAnotherGroup(call, own)) {
       return false;
+    }
+    if (!own.id().equals(call.history())
+        && !call.addresses().isEmpty()
+        && isUnused.getAsBoolean()
+        && !holdsWrites(state.store())) {
+      // Until the leader is ready, its log may hold writes that the store has lost in a crash.
+      if (!replica.server().isReadyLeader()) {
+        return false;
+      } else if (state.serving().close()) {
+        join.accept(call);
+      }
+      return true;
     }
     try {
       identity.fence(call.caller());
@@ -38,16 +85,13 @@ public record SplitBrain(
     return true;
   }
 
-  private boolean isOfAnotherGroup(GroupCalls.Call call) {
-    Lineage.History own = Lineage.of(state.store()).current().orElse(null);
-    if (own == null) {
-      return false; // it has one in a moment, and the group calls again
-    } else if (own.id().equals(call.history())) {
-      return call.leaderTerm().orElse(0) > server.term(); // a copy from before the group grew
+  private boolean isOfAnotherGroup(GroupCalls.Call call, Lineage.History own) {
+    if (own.id().equals(call.history())) {
+      // This is a copy from before the group grew.
+      return call.leaderTerm().orElse(0) > replica.server().term();
     }
     // A group from init or a restore is meant to replace the old one. A candidate without a history
-    // may be a
-    // member that was removed before the upgrade.
+    // may be a member that was removed before the upgrade.
     return bootstrap == Bootstrap.LONE
         && !own.isFork()
         && (call.history() != null || call.leaderTerm().isPresent());

@@ -20,10 +20,14 @@ import org.jspecify.annotations.Nullable;
 /** A store that a node hands out: reads go through, each kind of view says what else does. */
 abstract class StoreView implements MvccStore {
 
-  private final MvccStore store;
+  private volatile MvccStore store;
 
   StoreView(MvccStore store) {
     this.store = store;
+  }
+
+  final void readFrom(MvccStore reopened) {
+    store = reopened;
   }
 
   @Override
