@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Lineage(List<History> histories) {
 
-  private static final int HISTORY_BYTES = 6 * Long.BYTES + 1;
+  private static final int HISTORY_BYTES = 7 * Long.BYTES + 1;
 
   /**
    * One history. Its parent stands before it in the lineage, unless the parent had no id.
@@ -33,8 +33,24 @@ public record Lineage(List<History> histories) {
    * @param begin its first log entry; the entries with lower indexes are the parent's
    * @param parentTs the last commit timestamp that it took over
    * @param beginTs its first commit timestamp
+   * @param foundedTs no timestamp of the group is lower, also from before it got its id; 0 if that
+   *     is not known, and for a fork
    */
-  public record History(UUID id, boolean isFork, LogPosition begin, long parentTs, long beginTs) {
+  public record History(
+      UUID id, boolean isFork, LogPosition begin, long parentTs, long beginTs, long foundedTs) {
+
+    /** Without the time of the founding. */
+    public History(UUID id, boolean isFork, LogPosition begin, long parentTs, long beginTs) {
+      this(id, isFork, begin, parentTs, beginTs, 0);
+    }
+
+    /**
+     * Whether a timestamp can only be of a group that existed before this one. Numbers that no
+     * clock has made, such as 0, mean the beginning. So does the one just below the first commit.
+     */
+    public boolean isFoundedAfter(long ts) {
+      return LogTime.millisOf(ts) > 0 && ts < foundedTs - 1;
+    }
 
     /** Whether a commit with this timestamp can only be one that the fork left behind. */
     public boolean leavesOut(long ts) {
@@ -66,12 +82,18 @@ public record Lineage(List<History> histories) {
   static Outcome begin(
       RaftBatch batch, Request.BeginHistory request, LogPosition position, long now) {
     InterpreterLimits.between(request.forkAt(), 0, Long.MAX_VALUE - 1, "forkAt");
+    InterpreterLimits.between(request.foundedAt(), 0, Long.MAX_VALUE, "foundedAt");
+    if (request.foundedAt() == Request.BeginHistory.FIRST_COMMAND && batch.lastCommitTs() != 0) {
+      return new Outcome.Invalid("another command was the first one of the group");
+    }
     long beginTs = Math.max(request.forkAt(), now);
     boolean isFork = request.forkAt() != 0;
     List<History> histories =
         new ArrayList<>(decode(batch.getRecord(RecordKeys.lineage())).histories());
     if (isFork || histories.isEmpty()) {
-      histories.add(new History(request.id(), isFork, position, batch.lastCommitTs(), beginTs));
+      long foundedTs = Math.min(request.foundedAt(), now);
+      histories.add(
+          new History(request.id(), isFork, position, batch.lastCommitTs(), beginTs, foundedTs));
       batch.putRecord(RecordKeys.lineage(), new Lineage(histories).encode());
     }
     FeatureLevel.raise(batch, Request.HISTORY_LEVEL);
@@ -90,7 +112,7 @@ public record Lineage(List<History> histories) {
           .putLong(history.begin().term())
           .putLong(history.begin().index())
           .putLong(history.parentTs())
-          .putLong(history.beginTs());
+          .putLong(history.beginTs()).putLong(history.foundedTs());
     }
     return bytes.array();
   }
@@ -112,6 +134,7 @@ public record Lineage(List<History> histories) {
               new UUID(bytes.getLong(), bytes.getLong()),
               bytes.get() != 0,
               new LogPosition(bytes.getLong(), bytes.getLong()),
+              bytes.getLong(),
               bytes.getLong(),
               bytes.getLong()));
     }

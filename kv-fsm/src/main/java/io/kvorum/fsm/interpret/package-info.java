@@ -202,7 +202,7 @@
  *   id, lease, entry := u64 high u64 low
  *   bound := u32 length bytes | u32 -1                                none
  *   part  := u8 state u64 since u64 move bound bound                  state: as they are declared
- *   history := id u8 isFork u64 term u64 index u64 parentTs u64 beginTs
+ *   history := id u8 isFork u64 term u64 index u64 parentTs u64 beginTs u64 foundedTs
  *
  *   commit  := varint (commitTs - that of the commit before, or itself) varint changes  change*
  *   change  := varint (length * 4 + kind) key  detail

@@ -509,8 +509,19 @@ public sealed interface Request {
    *
    * @param forkAt 0 for the first history of a group, which changes nothing if there is one. For a
    *     restored or recovered store, the lowest timestamp at which it goes on
+   * @param foundedAt the time of the group's first command; 0 if it is not known, or {@link
+   *     #FIRST_COMMAND}
    */
-  record BeginHistory(UUID id, long forkAt) implements Request {
+  record BeginHistory(UUID id, long forkAt, long foundedAt) implements Request {
+
+    /** The proposer knows no earlier command. The request is refused if there was one. */
+    public static final long FIRST_COMMAND = Long.MAX_VALUE;
+
+    /** Without the time of the first command. */
+    public BeginHistory(UUID id, long forkAt) {
+      this(id, forkAt, 0);
+    }
+
     @Override
     public int level() {
       return HISTORY_LEVEL;

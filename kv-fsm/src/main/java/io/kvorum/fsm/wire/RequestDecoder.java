@@ -136,7 +136,7 @@ final class RequestDecoder {
         BeginHistoryProto begin = request.getBeginHistory();
         checkKnown(begin, "beginning of a history");
         yield new Request.BeginHistory(
-            new UUID(begin.getIdHigh(), begin.getIdLow()), begin.getForkAt());
+            new UUID(begin.getIdHigh(), begin.getIdLow()), begin.getForkAt(), begin.getFoundedAt());
       }
       case KIND_NOT_SET -> throw new MalformedCommandException("an empty request", null);
     };

@@ -26,7 +26,7 @@
  *                | UploadParts { upload, first, part..., idle_millis }  since version 2
  *                                                           none, and upload 0: a new one
  *                | RaiseLevel { level }                     since version 2
- *                | BeginHistory { id, fork_at }             since version 3
+ *                | BeginHistory { id, fork_at, founded_at } since version 3
  *                | Lease { lease, sequence, acknowledged, millis, owner, step..., ends }
  *                                                           since version 3
  *                | Settled { id }                           since version 2

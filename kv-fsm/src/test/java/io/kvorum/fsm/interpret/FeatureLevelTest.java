@@ -65,6 +65,24 @@ final class FeatureLevelTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void aGroupThatGetsItsIdLateKeepsTheTimeOfItsFirstCommand(StoreKind kind) {
+    UUID id = new UUID(1, 1);
+    long founded = LogTime.ofMillis(1_000);
+    try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
+      apply(store, 1, new Request.Clock(founded));
+      apply(store, 2, new Request.Clock(2 * founded));
+      apply(store, 3, new Request.BeginHistory(id, 0, Request.BeginHistory.FIRST_COMMAND));
+      assertThat(Lineage.of(store).current()).isEmpty();
+
+      apply(store, 4, new Request.BeginHistory(id, 0, founded));
+      assertThat(List.of(0L, 1L, founded - 2, founded - 1, founded, 2 * founded))
+          .filteredOn(Lineage.of(store).current().orElseThrow()::isFoundedAfter)
+          .containsExactly(founded - 2);
+    }
+  }
+
   @Test
   void aRunningGroupDoesNotForkItsHistory() {
     Command fork = new Command(0, List.of(new Request.BeginHistory(new UUID(1, 1), 100)));

@@ -23,19 +23,31 @@ public final class ForkCheck {
   }
 
   /**
+   * As {@link #check}, for the start of a watch: a timestamp from before the group was founded is
+   * refused too. A read at such a timestamp is not, because a group may join a sharded store late.
+   */
+  public void checkStart(long ts) {
+    check(ts);
+    for (Lineage.History history : lineageAt(ts).histories()) {
+      if (history.isFoundedAfter(ts)) {
+        throw new ReadTimestampCompactedException(
+            "timestamp "
+                + ts
+                + " is of another history: the group was founded later, at timestamp "
+                + history.foundedTs(),
+            history.foundedTs());
+      }
+    }
+  }
+
+  /**
    * Checks a timestamp against the log as far as the store has applied it. A check is final once
    * the store has come to the timestamp; repeating it then reads nothing.
    *
    * @throws ReadTimestampCompactedException if it was left out
    */
   public void check(long ts) {
-    Known now = known;
-    if (now.upToTs() < ts) {
-      long upToTs = store.lastCommitTs(); // first: a later fork leaves out nothing below it
-      now = new Known(upToTs, Lineage.of(store));
-      known = now;
-    }
-    for (Lineage.History history : now.lineage().histories()) {
+    for (Lineage.History history : lineageAt(ts).histories()) {
       if (history.leavesOut(ts)) {
         throw new ReadTimestampCompactedException(
             "timestamp "
@@ -47,5 +59,16 @@ public final class ForkCheck {
             history.beginTs());
       }
     }
+  }
+
+  private Lineage lineageAt(long ts) {
+    Known now = known;
+    // A group may get its id after its first commits.
+    if (now.upToTs() < ts || (ts > 0 && now.lineage().histories().isEmpty())) {
+      long upToTs = store.lastCommitTs(); // first: a later fork leaves out nothing below it
+      now = new Known(upToTs, Lineage.of(store));
+      known = now;
+    }
+    return now.lineage();
   }
 }

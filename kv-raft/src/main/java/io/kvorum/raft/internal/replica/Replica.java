@@ -41,6 +41,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.ratis.FirstCommand;
 import io.kvorum.raft.internal.ratis.GroupLevel;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.ratis.LogClosing;
@@ -428,13 +429,14 @@ public final class Replica {
   }
 
   private CompletableFuture<?> raiseLevel(int to) {
+    if (!server.isReadyLeader()) {
+      return CompletableFuture.completedFuture(null);
+    }
     Request raise =
         to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)
-            ? new Request.BeginHistory(UUID.randomUUID(), 0)
+            ? new Request.BeginHistory(UUID.randomUUID(), 0, FirstCommand.time(server.log()))
             : new Request.RaiseLevel(to);
-    return server.isReadyLeader()
-        ? submitter.submit(Commands.of(raise), Deadline.after(LEVEL_TIMEOUT))
-        : CompletableFuture.completedFuture(null);
+    return submitter.submit(Commands.of(raise), Deadline.after(LEVEL_TIMEOUT));
   }
 
   /** Has the listener hear of further groups of the node that have failed, by name. */

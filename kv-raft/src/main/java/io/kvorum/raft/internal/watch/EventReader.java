@@ -65,7 +65,7 @@ final class EventReader implements CommitReader {
       long afterTs,
       ForkCheck forks,
       long startTs) {
-    this.checkStart = () -> forks.check(startTs);
+    this.checkStart = () -> forks.checkStart(startTs);
     this.store = store;
     this.lastApplied = lastApplied;
     this.range = range;
