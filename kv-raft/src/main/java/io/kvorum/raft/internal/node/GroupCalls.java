@@ -2,6 +2,8 @@
 package io.kvorum.raft.internal.node;
 
 import io.kvorum.raft.internal.member.SenderFields;
+import io.kvorum.raft.internal.protocol.Addressed;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.Right;
 import java.util.List;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Notices at a port that a group counts this replica as a member: its leader sends entries or
- * heartbeats, or a candidate asks for a vote.
+ * heartbeats, a candidate asks for a vote, or a member greets.
  */
 public final class GroupCalls implements ServerInterceptor {
 
@@ -33,7 +35,7 @@ public final class GroupCalls implements ServerInterceptor {
    * One such request.
    *
    * @param history that of the caller; null if it knows none
-   * @param leaderTerm empty if the caller is a candidate
+   * @param leaderTerm empty if the caller does not lead
    * @param addresses of the other members, as far as the request tells them
    */
   public record Call(
@@ -72,6 +74,27 @@ public final class GroupCalls implements ServerInterceptor {
         }
       }
     };
+  }
+
+  /**
+   * Looks at a request of another history, which is refused anyway. A member that has just started
+   * greets, and asks for no vote until it is answered.
+   */
+  void refused(Addressed addressed, PeerIdentity sender) {
+    Listener now = listener;
+    if (addressed.group() == null
+        && addressed.request() instanceof PeerRequest.Greeting greeting
+        && greeting.remembers()
+        && greeting.members().contains(settings.self().id())
+        && now.isListening().getAsBoolean()) {
+      Call call =
+          new Call(
+              greeting.asker(),
+              addressed.history(),
+              OptionalLong.empty(),
+              List.of(greeting.address()));
+      boolean unused = now.takes().test(call, sender);
+    }
   }
 
   /** Whether the caller's certificate could be a member's. */

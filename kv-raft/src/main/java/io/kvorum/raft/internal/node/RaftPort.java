@@ -186,6 +186,7 @@ public final class RaftPort {
   private CompletableFuture<PeerAnswer> answer(
       Addressed addressed, PeerIdentity sender, @Nullable UUID history) {
     if (history != null && addressed.history() != null && !history.equals(addressed.history())) {
+      calls.refused(addressed, sender);
       return CompletableFuture.completedFuture(new PeerAnswer.OtherHistory());
     }
     return addressed.request() instanceof PeerRequest.Heartbeats beats
