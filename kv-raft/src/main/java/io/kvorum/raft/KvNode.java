@@ -553,15 +553,44 @@ public final class KvNode implements AutoCloseable {
     /** This replica: its name in the group. The group string holds its address. */
     Builder peer(String id);
 
+    /**
+     * The address under which the others reach a replica with {@link #seeds}, {@code host:port}.
+     * The id comes from {@link #peer(String)}, or else from the name of this host.
+     */
+    default Builder address(String address) {
+      throw new UnsupportedOperationException("this builder takes no address without an id");
+    }
+
+    /**
+     * The address to listen on, such as {@code 0.0.0.0:7101}, if it is not the one that the others
+     * dial. Anything but loopback needs {@link #tls} or {@link #insecureTransport}.
+     */
+    default Builder bind(String address) {
+      throw new UnsupportedOperationException("this builder binds no other address");
+    }
+
+    /**
+     * How long {@link #start} waits with {@link #seeds} and {@link #replicas}: for DNS to know this
+     * host, and again for the cluster. From 1 ms to 1 hour; 5 minutes by default.
+     */
+    default Builder startTimeout(Duration timeout) {
+      throw new UnsupportedOperationException("this builder waits for no cluster");
+    }
+
     /** All replicas, this one included: {@code n1=host:port,n2=host:port,...}. */
     Builder group(String peers);
 
     /**
-     * Addresses of some or all replicas, {@code host:port,host:port}, instead of {@link #group} and
-     * {@link #join}. Every replica may get the same list at every start, with its own {@link
-     * #peer(String, String)}. A replica on an empty directory joins the group of the seeds, and
-     * never founds one: {@link #start} throws UnavailableException if no seed answers within the
-     * request timeout. A group begins by {@link #init}, {@link #restore} or {@link Recovery}.
+     * Addresses of some or all instances, {@code host:port,host:port}, instead of {@link #group}
+     * and {@link #join}. A DNS name with several addresses stands for all of them. Every instance
+     * may get the same seeds at every start. Unless {@link #peer} or {@link #address} say
+     * otherwise, its id is the first label of its host name, and its address is its host name with
+     * the port of the seeds.
+     *
+     * <p>An instance on an empty directory joins the cluster of the seeds. With {@link #replicas},
+     * seeds that are all empty form a new cluster. Without it they never do: a cluster begins by
+     * {@link #init}, {@link #restore} or {@link Recovery}, and {@link #start} throws
+     * UnavailableException if no seed answers within the request timeout.
      */
     default Builder seeds(String addresses) {
       throw new UnsupportedOperationException("this builder takes no seeds");
@@ -570,6 +599,10 @@ public final class KvNode implements AutoCloseable {
     /**
      * Has the cluster keep so many voting replicas of each group by itself, 1 to 7. Without this
      * setting, members change only by calls such as {@link KvNode#addMember}.
+     *
+     * <p>With {@link #seeds}, the cluster also forms by itself, once every seed runs on an empty
+     * directory and no member of an earlier cluster is heard. A DNS name must lead to at least this
+     * many instances. {@link #start} waits for that, so start the instances side by side.
      */
     default Builder replicas(int count) {
       throw new UnsupportedOperationException("this builder places no replicas");
@@ -749,7 +782,8 @@ public final class KvNode implements AutoCloseable {
      * for three election timeouts, 3 to 30 seconds. If a group calls it as its member, it joins
      * that group. Otherwise it founds one.
      *
-     * @throws UnavailableException if the calling thread is interrupted already
+     * @throws UnavailableException if the calling thread is interrupted already, or the cluster of
+     *     the seeds is not found in time
      * @throws io.kvorum.api.StoreLockedException if the directory is open already
      * @throws io.kvorum.api.AddressInUseException if it cannot listen on its address
      * @throws io.kvorum.api.StoreCorruptException if the files in the directory are damaged

@@ -18,6 +18,7 @@ import io.kvorum.raft.internal.node.MemberNames;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.RaftSettings;
 import io.kvorum.raft.internal.node.RestoredDirectory;
+import io.kvorum.raft.internal.node.Startup;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -29,7 +30,6 @@ import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.MemoryBudget;
 import io.kvorum.store.NativePath;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,6 +66,9 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
   private @Nullable Path dataDir;
   private @Nullable Member peer;
   private @Nullable String idInGroup;
+  private @Nullable Member announced; // its id does not count, nor does that of the next one
+  private @Nullable Member bind;
+  private Duration startTimeout = Duration.ofMinutes(5);
   private @Nullable Map<String, Member> group;
   private String cluster = DEFAULT_CLUSTER;
   private StoreOptions storeOptions = StoreOptions.defaults();
@@ -114,6 +117,27 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
     ArgumentChecks.notNull(id, "id");
     peer = null;
     idInGroup = id;
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder address(String address) {
+    ArgumentChecks.notNull(address, "address");
+    announced = Member.of("self", address);
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder bind(String address) {
+    ArgumentChecks.notNull(address, "address");
+    bind = Member.of("self", address);
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder startTimeout(Duration timeout) {
+    Deadline.checkTimeout(timeout, "startTimeout");
+    startTimeout = timeout;
     return this;
   }
 
@@ -373,13 +397,18 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
           "a replica that joins a group needs peer(id, address), and no group: the members tell"
               + " it");
     }
-    if (!seeds.isEmpty() && (peer == null || group != null || !join.isEmpty())) {
+    if (!seeds.isEmpty() && (group != null || !join.isEmpty())) {
+      throw new InvalidArgumentException("a replica with seeds takes neither group nor join");
+    }
+    if (announced != null && (seeds.isEmpty() || peer != null)) {
       throw new InvalidArgumentException(
-          "a replica with seeds needs peer(id, address), and neither group nor join");
+          "address is for a replica with seeds, in the place of peer(id, address)");
     }
     Member self = peer;
     Map<String, Member> members = group;
-    if (idInGroup != null) {
+    if (self == null && !seeds.isEmpty()) {
+      self = ofThisHost();
+    } else if (idInGroup != null) {
       self = inGroup(idInGroup, members);
     } else if (self == null && members == null) {
       self = new Member(DEFAULT_ID, "127.0.0.1", 0);
@@ -399,7 +428,11 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
               + ", the group says "
               + listed.address());
     }
-    checkLoopback(self);
+    if (bind != null && self.port() == 0) {
+      throw new InvalidArgumentException("bind needs the address that the other replicas dial");
+    }
+    Member bound = bind == null ? self : Member.of(self.id(), bind.address());
+    checkLoopback(bound);
     checkCertificate(self);
     StoreOptions options = syncMode == null ? storeOptions : storeOptions.withFsmSyncMode(syncMode);
     return new NodeSettings(
@@ -424,11 +457,34 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
         route,
         seeds.isEmpty() ? join : seeds,
         bootstrap(self, members.size()),
+        new Startup(bind == null ? null : bound, startTimeout),
         listener,
         transport,
         addresses,
         replicas,
         GroupProfile.first(options));
+  }
+
+  /* What the settings leave open comes from the host name and the seeds. */
+  private Member ofThisHost() {
+    Member given = announced;
+    String id = idInGroup;
+    if (given != null) {
+      return Member.of(
+          id != null ? id : MemberNames.idOf(MemberNames.ownHost(namePatience())), given.address());
+    }
+    List<Integer> ports =
+        seeds.stream().map(seed -> Member.of("seed", seed).port()).distinct().toList();
+    if (ports.size() > 1) {
+      throw new InvalidArgumentException(
+          "the seeds have the ports " + ports + ", so this replica needs an address of its own");
+    }
+    String host = MemberNames.ownHost(namePatience());
+    return Member.of(id != null ? id : MemberNames.idOf(host), host + ":" + ports.get(0));
+  }
+
+  private Duration namePatience() {
+    return replicas > 0 && !seeds.isEmpty() ? startTimeout : Duration.ZERO;
   }
 
   private Bootstrap bootstrap(Member self, int members) {
@@ -475,13 +531,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
   }
 
   private void checkLoopback(Member self) {
-    InetAddress address;
-    try {
-      address = InetAddress.getByName(self.host());
-    } catch (UnknownHostException e) {
-      throw new InvalidArgumentException(
-          "host \"" + self.host() + "\" of peer " + self.id() + " is not known");
-    }
+    InetAddress address = MemberNames.addressOf(self, namePatience());
     if (!address.isLoopbackAddress() && transport.takesPlainText() && !insecureTransport) {
       throw new InvalidArgumentException(
           "address "

@@ -80,7 +80,7 @@ final class NodeStart {
         return known;
       }
       if (t instanceof BindException) {
-        return ListenAddress.taken(settings.self(), t);
+        return ListenAddress.taken(settings.bound(), t);
       }
     }
     for (Throwable t = failure; t != null && t != t.getCause(); t = t.getCause()) {

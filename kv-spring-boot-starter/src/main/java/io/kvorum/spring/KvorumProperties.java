@@ -22,7 +22,7 @@ import org.springframework.util.unit.DataSize;
  * One that is missing has the default of {@link KvNode.Builder}.
  *
  * @param dataDir Directory for all data of the replica. Required.
- * @param id Name of this replica within its group.
+ * @param id Name of this replica within its group. With seeds, the host name by default.
  * @param address Address under which the other replicas reach this one, host:port. The group may
  *     name it instead.
  * @param group All replicas, this one included: n1=host:port,n2=host:port,n3=host:port. Without it
@@ -118,14 +118,17 @@ public record KvorumProperties(
   /**
    * Describes a replica as these properties do. Unknown names are refused.
    *
-   * @param values for the seeds and the access rules
+   * @param values for the seeds, the settings that go with them, and the access rules
    */
   void describe(KvNode.Builder builder, PropertyValues values) {
     values.names().refuseUnknown();
     builder.storeOptions(storeOptions()).fsmSyncMode(syncMode);
     set(dataDir, builder::dataDir);
+    String seeds = values.list("seeds");
     if (id != null && address != null) {
       builder.peer(id, address);
+    } else if (address != null && seeds != null) {
+      builder.address(address);
     } else if (address != null) {
       throw new InvalidArgumentException("kvorum.address is set, but kvorum.id is missing");
     } else {
@@ -133,7 +136,10 @@ public record KvorumProperties(
     }
     set(group, builder::group);
     set(join, builder::join);
-    set(values.list("seeds"), builder::seeds);
+    set(seeds, builder::seeds);
+    set(values.of("replicas", Integer.class, "1 to 7"), builder::replicas);
+    set(values.text("bind"), builder::bind);
+    set(values.duration("start-timeout"), builder::startTimeout);
     set(cluster, builder::cluster);
     set(requestTimeout, builder::requestTimeout);
     set(retention, builder::retention);

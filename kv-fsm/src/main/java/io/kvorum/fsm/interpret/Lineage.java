@@ -112,7 +112,8 @@ public record Lineage(List<History> histories) {
           .putLong(history.begin().term())
           .putLong(history.begin().index())
           .putLong(history.parentTs())
-          .putLong(history.beginTs()).putLong(history.foundedTs());
+          .putLong(history.beginTs())
+          .putLong(history.foundedTs());
     }
     return bytes.array();
   }

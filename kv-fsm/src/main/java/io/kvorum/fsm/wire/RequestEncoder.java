@@ -95,7 +95,8 @@ final class RequestEncoder {
           BeginHistoryProto.newBuilder()
               .setIdHigh(begin.id().getMostSignificantBits())
               .setIdLow(begin.id().getLeastSignificantBits())
-              .setForkAt(begin.forkAt()).setFoundedAt(begin.foundedAt()));
+              .setForkAt(begin.forkAt())
+              .setFoundedAt(begin.foundedAt()));
     } else if (!upload(inner, proto)) {
       proto.setSession(session(inner));
     }

@@ -38,11 +38,18 @@ record ModelCheck(String found, boolean deeper, String output) {
   /** By how the names of their configurations begin; the others are of Durability. */
   private static final Map<String, String> MODULES =
       Map.of(
-          "admission", "Admission.tla",
-          "members", "Members.tla",
-          "newcomers", "Newcomers.tla",
-          "groups", "Groups.tla",
-          "moves", "Moves.tla");
+          "admission",
+          "Admission.tla",
+          "formation",
+          "Formation.tla",
+          "members",
+          "Members.tla",
+          "newcomers",
+          "Newcomers.tla",
+          "groups",
+          "Groups.tla",
+          "moves",
+          "Moves.tla");
 
   /**
    * Checks a configuration of the module beside it. With more effort than usual one of Durability

@@ -105,6 +105,8 @@ final class ModelsTest {
         .contains("admission_wrong_asks_too_few.cfg", "admission_wrong_follows_unknowing.cfg")
         .contains("members_three.cfg", "members_something_happens.cfg")
         .contains("members_wrong_replaces_at_once.cfg", "members_wrong_counts_removed.cfg")
+        .contains("formation_list.cfg", "formation_dns.cfg", "formation_something_happens.cfg")
+        .contains("formation_wrong_majority.cfg", "formation_wrong_ignores_views.cfg")
         .contains("newcomers_three.cfg", "newcomers_something_happens.cfg")
         .contains("newcomers_wrong_votes_at_once.cfg")
         .contains("groups_transactions.cfg", "groups_reads.cfg", "groups_cut.cfg")

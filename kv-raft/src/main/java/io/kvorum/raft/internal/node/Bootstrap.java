@@ -5,7 +5,10 @@ package io.kvorum.raft.internal.node;
 public enum Bootstrap {
   /** The settings name the members or a group to join, or the replica has no fixed address. */
   NAMED,
-  /** It joins the seeds. It founds a group only on a directory that was prepared for that. */
+  /**
+   * It joins the seeds. It founds a group on a directory that was prepared for that, or by {@link
+   * Formation} if the number of replicas is set.
+   */
   SEEDS,
   /** It founds a group of one at a fixed address, unless a group calls it there. */
   LONE,

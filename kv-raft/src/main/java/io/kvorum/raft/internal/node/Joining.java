@@ -11,6 +11,8 @@ import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +26,7 @@ public final class Joining {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long TELLING_MILLIS = 500; // a shorter try knows only that it was short
-  private static final int LONGEST_ANSWER_BYTES = 1024 * 1024;
+  static final int LONGEST_ANSWER_BYTES = 1024 * 1024;
 
   private Joining() {}
 
@@ -32,7 +34,8 @@ public final class Joining {
    * The settings with all members: those that the directory holds, or those that one of the given
    * addresses tells, with this replica.
    *
-   * @throws UnavailableException if nobody answers within the request timeout
+   * @throws UnavailableException if nobody answers within the request timeout, or a {@link
+   *     Formation} does not end
    * @throws InvalidArgumentException if the group is one of another cluster
    */
   public static NodeSettings withMembers(NodeSettings settings) {
@@ -43,7 +46,10 @@ public final class Joining {
       found = Map.of(); // a damaged log is told of when it is opened
     }
     if (!knowsItsGroup(settings, found.keySet())) {
-      found = ask(settings);
+      found =
+          settings.bootstrap() == Bootstrap.SEEDS && settings.replicas() > 0
+              ? new Formation(settings, InetAddress::getAllByName).members()
+              : ask(settings);
     }
     Map<String, Member> members = new LinkedHashMap<>();
     found.forEach((id, address) -> members.put(id, Member.of(id, address)));
@@ -63,11 +69,12 @@ public final class Joining {
 
   private static Map<String, String> ask(NodeSettings settings) {
     Deadline deadline = Deadline.after(settings.requestTimeout());
-    // One that does not answer leaves time to ask the others, and all of them again.
-    long longest = settings.requestTimeout().toMillis() / (2L * settings.join().size());
     Map<String, String> silent = new TreeMap<>();
     while (true) {
-      for (String address : settings.join()) {
+      Collection<String> addresses = addresses(settings);
+      // One that does not answer leaves time to ask the others, and all of them again.
+      long longest = settings.requestTimeout().toMillis() / (2L * addresses.size());
+      for (String address : addresses) {
         long millis = Math.max(1, deadline.atMost(longest).remainingMillis());
         String why;
         try {
@@ -107,12 +114,12 @@ public final class Joining {
 
   /** Refuses to found a group if one of the seeds is a member of it already. */
   static void checkNoGroup(NodeSettings settings) {
-    for (String address : settings.join()) {
+    Collection<String> addresses = addresses(settings);
+    for (String address : addresses) {
       PeerAnswer answer;
       try {
         answer =
-            askMembers(
-                settings, address, settings.requestTimeout().toMillis() / settings.join().size());
+            askMembers(settings, address, settings.requestTimeout().toMillis() / addresses.size());
       } catch (CompletionException e) {
         continue; // the seeds of a new group do not run yet
       }
@@ -125,6 +132,12 @@ public final class Joining {
                 + "; start this replica without init, and it joins");
       }
     }
+  }
+
+  private static Collection<String> addresses(NodeSettings settings) {
+    return settings.bootstrap() == Bootstrap.SEEDS
+        ? Seeds.of(settings, InetAddress::getAllByName).addresses()
+        : settings.join();
   }
 
   private static PeerAnswer askMembers(NodeSettings settings, String address, long millis) {
@@ -149,22 +162,30 @@ public final class Joining {
     return settings.raftGroup().getGroupId().getUuid();
   }
 
-  private static void check(NodeSettings settings, String address, PeerAnswer.Members members) {
+  static void check(NodeSettings settings, String address, PeerAnswer.Members members) {
     if (!members.group().equals(group(settings))) {
-      throw new InvalidArgumentException(
-          "the replica at "
-              + address
-              + " is not of cluster "
-              + settings.cluster()
-              + ": check join and cluster");
+      throw ofAnotherCluster(settings, address);
     }
     if (members.self().equals(settings.self().id())) {
-      throw new InvalidArgumentException(
-          "the replica at "
-              + address
-              + " is called "
-              + members.self()
-              + " too: give each replica an id of its own");
+      throw ofSameId(address, members.self());
     }
+  }
+
+  static InvalidArgumentException ofAnotherCluster(NodeSettings settings, String address) {
+    return new InvalidArgumentException(
+        "the replica at "
+            + address
+            + " is not of cluster "
+            + settings.cluster()
+            + ": check join and cluster");
+  }
+
+  static InvalidArgumentException ofSameId(String address, String id) {
+    return new InvalidArgumentException(
+        "the replica at "
+            + address
+            + " is called "
+            + id
+            + " too: give each replica an id of its own");
   }
 }

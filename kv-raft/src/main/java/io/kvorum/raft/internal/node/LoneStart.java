@@ -3,25 +3,11 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.member.PeerIncarnations;
-import io.kvorum.raft.internal.protocol.Addressed;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.rpc.RpcServer;
-import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,20 +21,12 @@ public final class LoneStart {
 
   private static final Logger LOG = LoggerFactory.getLogger(LoneStart.class);
 
-  /* A connection attempt that began while the host was down is repeated within two seconds. */
-  private static final long SHORTEST_WAIT_MILLIS = 3_000;
-  private static final long LONGEST_WAIT_MILLIS = 30_000;
-  private static final int ELECTION_TIMEOUTS = 3;
-  private static final long CLOSE_SECONDS = 10;
-
   private final NodeSettings settings;
-  private final GroupCalls calls;
   private final CompletableFuture<List<String>> members = new CompletableFuture<>();
   private volatile @Nullable String caller;
 
   private LoneStart(NodeSettings settings) {
     this.settings = settings;
-    this.calls = new GroupCalls(settings);
   }
 
   /**
@@ -93,17 +71,8 @@ public final class LoneStart {
   }
 
   private List<String> listen() {
-    calls.listen(
-        () -> true,
-        (call, sender) -> {
-          called(call.caller(), call.addresses(), sender);
-          return true;
-        });
-    long millis =
-        Math.min(
-            Math.max(ELECTION_TIMEOUTS * settings.electionMax().toMillis(), SHORTEST_WAIT_MILLIS),
-            LONGEST_WAIT_MILLIS);
-    Server server = open();
+    long millis = WaitingPort.listeningMillis(settings);
+    WaitingPort port = new WaitingPort(settings, this::called, WaitingPort::starting);
     try {
       List<String> found = await(millis);
       if (found.isEmpty() && caller != null) {
@@ -120,7 +89,7 @@ public final class LoneStart {
       }
       return found;
     } finally {
-      close(server);
+      port.close();
     }
   }
 
@@ -128,67 +97,14 @@ public final class LoneStart {
     return members.copy().completeOnTimeout(List.of(), millis, TimeUnit.MILLISECONDS).join();
   }
 
-  /* A member need not have the right to join. Without it, it prevents a founding and no more. */
-  private void called(String by, List<String> addresses, PeerIdentity sender) {
+  private void called(String by, List<String> addresses) {
     caller = by;
-    if (!addresses.isEmpty() && GroupCalls.isBelieved(sender) && members.complete(addresses)) {
+    if (!addresses.isEmpty() && members.complete(addresses)) {
       LOG.warn(
           "{}: the data directory is empty, and {} counts this replica as a member: it joins that group at {}",
           settings.self().id(),
           by,
           addresses);
-    }
-  }
-
-  private Server open() {
-    Member self = settings.self();
-    int unused = ListenAddress.probe(self);
-    int longest = RaftSettings.messageBytes(settings);
-    NettyServerBuilder server =
-        NettyServerBuilder.forAddress(new InetSocketAddress(self.host(), self.port()))
-            .withOption(ChannelOption.SO_REUSEADDR, true)
-            .maxInboundMessageSize(longest)
-            .addService(
-                ServerServiceDefinition.builder(RaftServerProtocolServiceGrpc.SERVICE_NAME)
-                    .addMethod(
-                        RaftServerProtocolServiceGrpc.getAppendEntriesMethod(), LoneStart::readOne)
-                    .addMethod(
-                        RaftServerProtocolServiceGrpc.getRequestVoteMethod(), LoneStart::readOne)
-                    .build())
-            .intercept(calls);
-    RpcServer endpoint = RpcServer.of(this::answer);
-    try {
-      return settings.transport().secure(endpoint.addTo(server), longest).build().start();
-    } catch (IOException e) {
-      throw ListenAddress.taken(self, e);
-    }
-  }
-
-  private static <Q, A> ServerCall.Listener<Q> readOne(ServerCall<Q, A> call, Metadata headers) {
-    call.request(1);
-    return new ServerCall.Listener<>() {};
-  }
-
-  /* A member that has just started greets before it asks for votes. Probes come sooner than Ratis's requests. */
-  private CompletableFuture<PeerAnswer> answer(Addressed addressed, PeerIdentity sender) {
-    PeerRequest request = addressed.group() == null ? addressed.request() : null;
-    if (request instanceof PeerRequest.Greeting greeting
-        && greeting.remembers()
-        && greeting.members().contains(settings.self().id())) {
-      called(greeting.asker(), List.of(greeting.address()), sender);
-    } else if (request instanceof PeerRequest.TermProbe probe && !probe.asker().isEmpty()) {
-      called(probe.asker(), List.of(), sender);
-    }
-    return CompletableFuture.completedFuture(
-        new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting"));
-  }
-
-  private static void close(Server server) {
-    try {
-      // A port that is still open after this fails the start as an address in use.
-      boolean unused = server.shutdownNow().awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 }

@@ -2,11 +2,14 @@
 package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,11 +32,68 @@ public final class MemberNames {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberNames.class);
 
+  private static final Backoff PAUSES = Backoff.ofMillis(100, 1_000);
+
   interface Names {
     InetAddress[] lookUp(String host) throws UnknownHostException;
   }
 
   private MemberNames() {}
+
+  /**
+   * The full name of this host.
+   *
+   * @throws InvalidArgumentException if it is not known when the time has passed
+   */
+  public static String ownHost(Duration patience) {
+    return await(
+        "the name of this host",
+        patience,
+        () -> {
+          InetAddress own = InetAddress.getLocalHost();
+          String full = own.getCanonicalHostName();
+          // Reverse DNS may have no entry, or one such as "localhost" that other hosts have too.
+          return full.startsWith(own.getHostName() + ".") ? full : own.getHostName();
+        });
+  }
+
+  /** The id that follows from a host name: its first label. */
+  public static String idOf(String host) {
+    return host.split("\\.", -1)[0];
+  }
+
+  /**
+   * The address of a member's host.
+   *
+   * @throws InvalidArgumentException if it is not known when the time has passed
+   */
+  public static InetAddress addressOf(Member member, Duration patience) {
+    return await(
+        "host \"" + member.host() + "\" of peer " + member.id(),
+        patience,
+        () -> InetAddress.getByName(member.host()));
+  }
+
+  interface Lookup<T> {
+    T find() throws UnknownHostException;
+  }
+
+  static <T> T await(String what, Duration patience, Lookup<T> lookup) {
+    long end = Ticker.SYSTEM.nanos() + patience.toNanos();
+    for (int tries = 0; ; tries++) {
+      try {
+        return lookup.find();
+      } catch (UnknownHostException e) {
+        if (Ticker.SYSTEM.nanos() - end >= 0) {
+          throw new InvalidArgumentException(
+              what + " is not known" + (patience.isZero() ? "" : " after " + patience));
+        } else if (tries == 0) {
+          LOG.warn("{} is not known yet; waiting for up to {}", what, patience);
+        }
+        Waiting.pause(PAUSES.nanos(tries), "while a host name was waited for");
+      }
+    }
+  }
 
   /**
    * Refuses a group in which two members are one address by different names.

@@ -69,6 +69,7 @@ public record NodeSettings(
     UnaryOperator<LeaderRoute> route,
     List<String> join,
     Bootstrap bootstrap,
+    Startup startup,
     @Nullable NodeListener listener,
     Transport transport,
     @Nullable Function<String, Optional<String>> addresses,
@@ -88,6 +89,12 @@ public record NodeSettings(
   public static final int COMMAND_SLACK_BYTES = 1024 * 1024;
 
   private static final int ENTRY_SLACK_BYTES = 64 * 1024;
+
+  /** This replica with the address that it listens on. */
+  public Member bound() {
+    Member bind = startup.bind();
+    return bind == null ? self : bind;
+  }
 
   /** The longest command: any one value with its key fits, many together may not. */
   public int maxCommandBytes() {
@@ -213,6 +220,7 @@ public record NodeSettings(
         route,
         toJoin,
         Bootstrap.NAMED,
+        startup,
         null,
         transport,
         addresses,
@@ -249,6 +257,7 @@ public record NodeSettings(
         route,
         toJoin,
         how,
+        startup,
         listener,
         transport,
         addresses,

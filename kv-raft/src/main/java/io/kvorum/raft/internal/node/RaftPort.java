@@ -106,7 +106,7 @@ public final class RaftPort {
 
   private RaftPort(Host host, HostedGroup group, Opened opened) throws IOException {
     NodeSettings settings = host.settings();
-    int unused = ListenAddress.probe(settings.self()); // Ratis says only that it could not start
+    int unused = ListenAddress.probe(settings.bound()); // Ratis says only that it could not start
     RaftGroup raftGroup = settings.raftGroup();
     RaftGroupId id = raftGroup.getGroupId();
     this.hosted =

@@ -32,8 +32,8 @@ public final class RaftSettings {
   static RaftProperties of(NodeSettings node, NodeMemory memory, Path raftDir) {
     RaftProperties raft = new RaftProperties();
     RaftConfigKeys.Rpc.setType(raft, new Appenders());
-    GrpcConfigKeys.Server.setHost(raft, node.self().host());
-    GrpcConfigKeys.Server.setPort(raft, node.self().port());
+    GrpcConfigKeys.Server.setHost(raft, node.bound().host());
+    GrpcConfigKeys.Server.setPort(raft, node.bound().port());
     RaftServerConfigKeys.setStorageDir(raft, List.<File>of(raftDir.toFile()));
     times(raft, node);
     log(raft, node, memory);

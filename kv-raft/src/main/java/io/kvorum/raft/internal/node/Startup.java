@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings that matter only while a node starts.
+ *
+ * @param bind the replica with the address that it listens on; null: the announced one
+ * @param timeout how long a node with seeds and replicas waits for its cluster
+ */
+public record Startup(@Nullable Member bind, Duration timeout) {}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.node;
+
+import io.kvorum.raft.internal.protocol.Addressed;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.rpc.RpcServer;
+import io.kvorum.raft.internal.tls.PeerIdentity;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
+
+/**
+ * The port of a node that has no group yet. It hears a group that counts the node as a member, for
+ * such a group keeps calling.
+ */
+final class WaitingPort {
+
+  /* A connection attempt that began while the host was down is repeated within two seconds. */
+  private static final long SHORTEST_WAIT_MILLIS = 3_000;
+  private static final long LONGEST_WAIT_MILLIS = 30_000;
+  private static final int ELECTION_TIMEOUTS = 3;
+  private static final long CLOSE_SECONDS = 10;
+
+  private final NodeSettings settings;
+  private final BiConsumer<String, List<String>> onCall;
+  private final Supplier<PeerAnswer> condition;
+  private final Server server;
+
+  /**
+   * Listens.
+   *
+   * @param onCall told the name of a caller, and addresses of its group; none if it has told none
+   * @param condition answers {@link PeerRequest.AskCondition}
+   */
+  WaitingPort(
+      NodeSettings settings,
+      BiConsumer<String, List<String>> onCall,
+      Supplier<PeerAnswer> condition) {
+    this.settings = settings;
+    this.onCall = onCall;
+    this.condition = condition;
+    this.server = open();
+  }
+
+  /** How long a node listens before it concludes that no group misses it. */
+  static long listeningMillis(NodeSettings settings) {
+    return Math.min(
+        Math.max(ELECTION_TIMEOUTS * settings.electionMax().toMillis(), SHORTEST_WAIT_MILLIS),
+        LONGEST_WAIT_MILLIS);
+  }
+
+  /** The answer to all other requests. */
+  static PeerAnswer starting() {
+    return new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting");
+  }
+
+  private Server open() {
+    GroupCalls calls = new GroupCalls(settings);
+    calls.listen(
+        () -> true,
+        (call, sender) -> {
+          called(call.caller(), call.addresses(), sender);
+          return true;
+        });
+    Member bound = settings.bound();
+    int unused = ListenAddress.probe(bound);
+    int longest = RaftSettings.messageBytes(settings);
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(new InetSocketAddress(bound.host(), bound.port()))
+            .withOption(ChannelOption.SO_REUSEADDR, true)
+            .maxInboundMessageSize(longest)
+            .addService(
+                ServerServiceDefinition.builder(RaftServerProtocolServiceGrpc.SERVICE_NAME)
+                    .addMethod(
+                        RaftServerProtocolServiceGrpc.getAppendEntriesMethod(),
+                        WaitingPort::readOne)
+                    .addMethod(
+                        RaftServerProtocolServiceGrpc.getRequestVoteMethod(), WaitingPort::readOne)
+                    .build())
+            .intercept(calls);
+    RpcServer endpoint = RpcServer.of(this::answer);
+    try {
+      return settings.transport().secure(endpoint.addTo(builder), longest).build().start();
+    } catch (IOException e) {
+      throw ListenAddress.taken(bound, e);
+    }
+  }
+
+  private static <Q, A> ServerCall.Listener<Q> readOne(ServerCall<Q, A> call, Metadata headers) {
+    call.request(1);
+    return new ServerCall.Listener<>() {};
+  }
+
+  /* A member that has just started greets before it asks for votes. Probes come sooner than Ratis's requests. */
+  private CompletableFuture<PeerAnswer> answer(Addressed addressed, PeerIdentity sender) {
+    PeerRequest request = addressed.group() == null ? addressed.request() : null;
+    if (request instanceof PeerRequest.Greeting greeting
+        && greeting.remembers()
+        && greeting.members().contains(settings.self().id())) {
+      called(greeting.asker(), List.of(greeting.address()), sender);
+    } else if (request instanceof PeerRequest.TermProbe probe && !probe.asker().isEmpty()) {
+      called(probe.asker(), List.of(), sender);
+    }
+    return CompletableFuture.completedFuture(
+        request instanceof PeerRequest.AskCondition ? condition.get() : starting());
+  }
+
+  /* A member need not have the right to join. Without it, it prevents a founding and no more. */
+  private void called(String by, List<String> addresses, PeerIdentity sender) {
+    onCall.accept(by, GroupCalls.isBelieved(sender) ? addresses : List.of());
+  }
+
+  void close() {
+    try {
+      // A port that is still open after this fails the start as an address in use.
+      boolean unused = server.shutdownNow().awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

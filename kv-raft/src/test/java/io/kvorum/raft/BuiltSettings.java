@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import io.kvorum.raft.internal.node.NodeSettings;
+
+/** The settings of a builder, for tests in other packages. */
+public final class BuiltSettings {
+
+  private BuiltSettings() {}
+
+  /** As a start would check and complete them. */
+  public static NodeSettings of(KvNode.Builder builder) {
+    return ((NodeBuilder) builder).settings();
+  }
+}
