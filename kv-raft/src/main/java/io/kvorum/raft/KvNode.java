@@ -106,6 +106,13 @@ public final class KvNode implements AutoCloseable {
     AutoCloseable unused = opened.add(this::finishCallbacks);
     this.first = KvGroup.of(host.settings().cluster(), group);
     this.groups = new KvGroups(host, group.seat().port(), group);
+    RouteCalls.register(group.dispatcher(), groups, host.threads().users());
+    group.start();
+    groups.start();
+    groups.watchOver();
+    host.keeper().start();
+    isOpen = true;
+    // Last, because a call may close all of this again.
     new SplitBrain(
             group,
             host.directory().identity(),
@@ -113,12 +120,6 @@ public final class KvNode implements AutoCloseable {
             () -> groups.all().isEmpty() && backupAge().isEmpty(),
             call -> Threads.start("kvorum-" + id() + "-join", () -> joinCaller(call, opened)))
         .watch(group.seat().port().calls());
-    RouteCalls.register(group.dispatcher(), groups, host.threads().users());
-    group.start();
-    groups.start();
-    groups.watchOver();
-    host.keeper().start();
-    isOpen = true;
   }
 
   /**
