@@ -38,8 +38,7 @@ public final class GroupBackend
    * {@inheritDoc}
    *
    * <p>A leader asks nobody and waits for nothing: that the snapshot was the newest is found out
-   * when the transaction commits. What a follower has applied may lack what its own callers have
-   * just written, so a transaction there would often run in vain.
+   * when the transaction commits. Another replica lags behind, and asks for the newest one.
    */
   @Override
   public CompletableFuture<Snapshot> begin(Deadline deadline) {
@@ -48,6 +47,24 @@ public final class GroupBackend
     return own.isPresent()
         ? CompletableFuture.completedFuture(new Snapshot(own.getAsLong(), false))
         : newest(deadline);
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * <p>A follower that keeps up asks nobody either. It waits only for what its own callers have
+   * written, because they are the most likely to read that.
+   */
+  @Override
+  public CompletableFuture<Snapshot> beginFirst(Deadline deadline) {
+    if (!group.followsClosely()) {
+      return begin(deadline);
+    }
+    group.serving().check();
+    return group
+        .timestamps()
+        .find(ReadOptions.atLeast(writes.lastOwnCommitTs()), deadline)
+        .thenApply(readTs -> new Snapshot(readTs, false));
   }
 
   /** A run of a body in this group. */

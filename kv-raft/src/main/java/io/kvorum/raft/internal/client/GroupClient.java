@@ -60,6 +60,11 @@ public interface GroupClient {
    */
   Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs, @Nullable Duration progressEvery);
 
+  /** Whether a replica of this node has a leader, which is another one, and keeps up with it. */
+  default boolean followsClosely() {
+    return false;
+  }
+
   /** Whether its store is on this node, so that no read of it waits for the network. */
   boolean isLocal();
 

@@ -14,6 +14,7 @@ import io.kvorum.api.internal.LeaseReply;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.blob.BlobReplicator;
@@ -30,6 +31,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -47,6 +49,7 @@ public final class GroupWrites {
   private final int maxValueBytes;
   private final Duration uploadTimeToLive;
   private final Serving serving;
+  private final AtomicLong lastOwnCommitTs = new AtomicLong();
   private final BlobReplicator parts;
 
   /**
@@ -231,12 +234,18 @@ public final class GroupWrites {
 
   Submitted submit(Request request, Deadline deadline) {
     PendingWrite write = carryOut(request, deadline);
-    return new Submitted(
-        deadline,
-        write::giveUp,
-        write
-            .reply()
-            .thenApply(reply -> WriteResults.commit(reply.position(), reply.outcomes().get(0))));
+    return new Submitted(deadline, write::giveUp, write.reply().thenApply(this::committed));
+  }
+
+  private Commit committed(Reply reply) {
+    Commit commit = WriteResults.commit(reply.position(), reply.outcomes().get(0));
+    long unused = lastOwnCommitTs.accumulateAndGet(commit.timestamp(), Math::max);
+    return commit;
+  }
+
+  /** The newest commit of a plain write or a transaction that was submitted here; 0: none. */
+  long lastOwnCommitTs() {
+    return lastOwnCommitTs.get();
   }
 
   /**

@@ -21,6 +21,11 @@ public interface TransactionBackend<S, V extends TransactionView> {
   /** Where a run begins, the first one or one after a conflict. */
   CompletableFuture<S> begin(Deadline deadline);
 
+  /** The same for the first run, which may begin on a state that is a little older. */
+  default CompletableFuture<S> beginFirst(Deadline deadline) {
+    return begin(deadline);
+  }
+
   /** Where a run begins that reads the group of a key at a timestamp that was read here before. */
   S at(byte[] key, long readTs);
 

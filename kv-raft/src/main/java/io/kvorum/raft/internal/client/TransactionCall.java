@@ -100,15 +100,18 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
 
   /** Completes with the last run of the body. */
   CompletableFuture<Run<S, V, T>> start() {
-    return runAtNewest().whenComplete((last, error) -> turns.leave());
+    return runAt(backend.beginFirst(deadline)).whenComplete((last, error) -> turns.leave());
   }
 
   private CompletableFuture<Run<S, V, T>> runAtNewest() {
-    return backend
-        .begin(deadline)
+    return runAt(backend.begin(deadline));
+  }
+
+  private CompletableFuture<Run<S, V, T>> runAt(CompletableFuture<S> start) {
+    return start
         .exceptionallyCompose(
             error -> CompletableFuture.failedFuture(retries.atDeadline(Waiting.forCaller(error))))
-        .thenCompose(this::runAt);
+        .thenCompose(found -> runAt(found));
   }
 
   private CompletableFuture<Run<S, V, T>> runAt(S start) {

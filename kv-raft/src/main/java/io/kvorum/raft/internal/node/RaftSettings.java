@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import io.kvorum.raft.internal.ratis.AppendWindow;
 import io.kvorum.raft.internal.ratis.Appenders;
+import io.kvorum.raft.internal.runtime.Pacing;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +26,7 @@ public final class RaftSettings {
   private static final String PAUSES_AFTER_ERRORS = "1ms, 10, 250ms, 2000000000";
   static final TimeDuration NEVER = TimeDuration.valueOf(3650, TimeUnit.DAYS);
   private static final int RECORD_OVERHEAD_BYTES = 64 * 1024;
-  private static final int OUTSTANDING_APPENDS = 2;
+
   private static final Duration SHORTEST_LINK_TIMEOUT = Duration.ofSeconds(30);
 
   private RaftSettings() {}
@@ -120,12 +122,11 @@ public final class RaftSettings {
     GrpcConfigKeys.setMessageSizeMax(raft, SizeInBytes.valueOf(messageBytes(node)));
     // They pass an append that waits its turn.
     GrpcConfigKeys.Server.setHeartbeatChannel(raft, true);
-    // A follower holds on its heap what it has not answered. Two keep the line busy, as what comes
-    // together travels together.
-    GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(raft, OUTSTANDING_APPENDS);
+    // AppendWindow allows fewer.
+    GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(raft, Pacing.MOST);
     // An append that finds the queue of the log's writer full waits with the log locked, and until
     // it is taken nothing is applied. So all appends fit: in bytes, and whatever their number.
-    long appends = Math.max(node.maxBytes(), (long) OUTSTANDING_APPENDS * entry) + 64L * MIB;
+    long appends = Math.max(node.maxBytes(), (long) AppendWindow.OF_ANY_SIZE * entry) + 64L * MIB;
     RaftServerConfigKeys.Log.setQueueByteLimit(
         raft, SizeInBytes.valueOf(Math.min(appends, Integer.MAX_VALUE - MIB)));
     RaftServerConfigKeys.Log.setQueueElementLimit(raft, Integer.MAX_VALUE);

@@ -113,6 +113,7 @@ public final class Appenders implements RpcType {
     private final CatchUp catchUp;
     private final Followers followers;
     private final AwaitForSignal signal = new KeptSignal(getFollowerId());
+    private final AppendWindow window = new AppendWindow();
     private final CommitNotice notice = new CommitNotice();
 
     /* Decided once for each pass of the appender's thread, which asks in this order. */
@@ -226,6 +227,7 @@ public final class Appenders implements RpcType {
     /* Whoever calls has made its change before, so nothing is missed. Each answer calls it. */
     @Override
     public void notifyLogAppender() {
+      window.matched(matchIndex(), Ticker.SYSTEM.nanos());
       long committed = getRaftLog().getLastCommittedIndex();
       CommitNotice.Step step =
           canTell(committed)
@@ -290,11 +292,17 @@ public final class Appenders implements RpcType {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
         long callId, boolean heartbeat) throws RaftLogIOException {
-      if (entriesWait && getHeartbeatWaitTimeMs() > 0) {
+      boolean waits = entriesWait || isWindowFull();
+      if (waits && getHeartbeatWaitTimeMs() > 0) {
         return null;
       }
-      AppendEntriesRequestProto append =
-          super.newAppendEntriesRequest(callId, heartbeat || entriesWait);
+      AppendEntriesRequestProto append = super.newAppendEntriesRequest(callId, heartbeat || waits);
+      if (append != null && append.getEntriesCount() > 0) {
+        window.sent(
+            append.getEntries(append.getEntriesCount() - 1).getIndex(),
+            append.getSerializedSize(),
+            Ticker.SYSTEM.nanos());
+      }
       if (append != null) {
         notice.sent(append.getLeaderCommit(), append.getEntriesCount() > 0, Ticker.SYSTEM.nanos());
       }
@@ -321,7 +329,8 @@ public final class Appenders implements RpcType {
 
     @Override
     public long getWaitTimeMs() {
-      long millis = entriesWait ? getHeartbeatWaitTimeMs() : super.getWaitTimeMs();
+      long millis =
+          entriesWait || isWindowFull() ? getHeartbeatWaitTimeMs() : super.getWaitTimeMs();
       if (millis <= 0) {
         return millis;
       }
@@ -330,6 +339,15 @@ public final class Appenders implements RpcType {
         super.triggerHeartbeat();
       }
       return Math.min(millis, untilNotice);
+    }
+
+    /* For the appender's thread, which alone adds to the window and to Ratis's pending appends. */
+    private boolean isWindowFull() {
+      window.matched(matchIndex(), Ticker.SYSTEM.nanos());
+      if (!hasPendingDataRequests()) {
+        window.clear();
+      }
+      return window.isFull();
     }
 
     /* Nobody has answered a new leader yet. */

@@ -36,7 +36,7 @@ final class QuorumRounds {
     this.scheduler = scheduler;
     this.lease = lease;
     this.roundNanos = roundNanos;
-    this.rounds = new SharedRounds<>(scheduler, this::round);
+    this.rounds = SharedRounds.overlapping(scheduler, this::round);
   }
 
   /**

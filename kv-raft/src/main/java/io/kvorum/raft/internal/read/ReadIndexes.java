@@ -53,8 +53,8 @@ public final class ReadIndexes {
     this.roundNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
     this.lease = new LeaderLease(2 * TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()));
     this.rounds = new QuorumRounds(server, peers, scheduler, lease, roundNanos);
-    this.strictQuestions = new SharedRounds<>(scheduler, () -> askLeader(false));
-    this.leaseQuestions = new SharedRounds<>(scheduler, () -> askLeader(true));
+    this.strictQuestions = SharedRounds.overlapping(scheduler, () -> askLeader(false));
+    this.leaseQuestions = SharedRounds.overlapping(scheduler, () -> askLeader(true));
   }
 
   /**

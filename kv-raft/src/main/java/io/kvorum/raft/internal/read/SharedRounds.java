@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.read;
 
+import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -9,43 +10,96 @@ import org.jspecify.annotations.Nullable;
 /**
  * Questions to other replicas that all who wait for an answer share.
  *
- * <p>Invariants: (1) at most one round runs; (2) an answer comes from a round that began after it
- * was asked for; (3) if every round ends, every question is answered.
+ * <p>Invariants: (1) at most one round runs, unless rounds may overlap; (2) an answer comes from a
+ * round that began after it was asked for; (3) if every round ends, every question is answered.
  */
 public final class SharedRounds<T> {
 
   private final Scheduler scheduler;
   private final Supplier<CompletableFuture<T>> round;
+  private final @Nullable Pacing pacing; // guarded by this
 
   // guarded by this
-  private boolean running;
+  private int running;
+  private long lastBegan;
+  private boolean hasAlarm;
   private @Nullable CompletableFuture<T> next;
 
   /**
+   * One round after the other.
+   *
    * @param round begins one; its future must complete within a bound
    */
   public SharedRounds(Scheduler scheduler, Supplier<CompletableFuture<T>> round) {
+    this(scheduler, round, null);
+  }
+
+  private SharedRounds(
+      Scheduler scheduler, Supplier<CompletableFuture<T>> round, @Nullable Pacing pacing) {
     this.scheduler = scheduler;
     this.round = round;
+    this.pacing = pacing;
+  }
+
+  /** Rounds that overlap on a long line, see {@link Pacing}. */
+  static <T> SharedRounds<T> overlapping(
+      Scheduler scheduler, Supplier<CompletableFuture<T>> round) {
+    return new SharedRounds<>(scheduler, round, new Pacing());
   }
 
   /** The answer of a round that begins after this call. Shared: not to be completed by a caller. */
   public CompletableFuture<T> ask() {
-    CompletableFuture<T> mine = new CompletableFuture<>();
+    CompletableFuture<T> mine;
+    CompletableFuture<T> due;
     synchronized (this) {
-      if (running) {
-        if (next == null) {
-          next = mine;
-        }
+      if (next != null) {
         return next;
       }
-      running = true;
+      mine = new CompletableFuture<>();
+      next = mine;
+      due = takeDue();
     }
-    begin(mine);
+    if (due != null) {
+      begin(due);
+    }
     return mine;
   }
 
+  /* The question whose round is to begin now. For one that is due later there is an alarm. */
+  private synchronized @Nullable CompletableFuture<T> takeDue() {
+    CompletableFuture<T> due = next;
+    long spacing =
+        pacing == null || running >= Pacing.MOST ? Pacing.NO_OVERLAP : pacing.spacingNanos();
+    if (due == null || (running > 0 && spacing == Pacing.NO_OVERLAP)) {
+      return null;
+    }
+    long now = scheduler.ticker().nanos();
+    if (running > 0 && now - lastBegan < spacing) {
+      if (!hasAlarm) {
+        hasAlarm = true;
+        scheduler.later(spacing - (now - lastBegan), this::alarm);
+      }
+      return null;
+    }
+    next = null;
+    running++;
+    lastBegan = now;
+    return due;
+  }
+
+  private void alarm() {
+    CompletableFuture<T> due;
+    synchronized (this) {
+      hasAlarm = false;
+      due = takeDue();
+    }
+    if (due != null) {
+      begin(due);
+    }
+  }
+
   private void begin(CompletableFuture<T> asked) {
+    long began = scheduler.ticker().nanos();
     CompletableFuture<T> answer;
     try {
       answer = round.get();
@@ -54,10 +108,12 @@ public final class SharedRounds<T> {
     }
     boolean atOnce = answer.isDone();
     CompletableFuture<T> unused =
-        answer.whenComplete((value, error) -> end(asked, value, error, atOnce));
+        answer.whenComplete((value, error) -> end(asked, began, value, error, atOnce));
   }
 
-  private void end(CompletableFuture<T> asked, T value, @Nullable Throwable error, boolean atOnce) {
+  private void end(
+      CompletableFuture<T> asked, long began, T value, @Nullable Throwable error, boolean atOnce) {
+    long now = scheduler.ticker().nanos();
     // The answer first: who gets it may ask again, and come into the next round.
     if (error != null) {
       asked.completeExceptionally(error);
@@ -66,9 +122,11 @@ public final class SharedRounds<T> {
     }
     CompletableFuture<T> following;
     synchronized (this) {
-      following = next;
-      next = null;
-      running = following != null;
+      running--;
+      if (pacing != null && error == null) {
+        pacing.ended(began, now);
+      }
+      following = takeDue();
     }
     if (following == null) {
       return;

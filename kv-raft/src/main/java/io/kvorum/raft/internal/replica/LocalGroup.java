@@ -12,8 +12,10 @@ import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupOutcomes;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.watch.CommitSource;
 import java.time.Duration;
@@ -80,6 +82,15 @@ public record LocalGroup(Replica replica) implements GroupClient {
   public Flow.Publisher<CommitEvent> watch(
       KeyRange range, long afterTs, @Nullable Duration progressEvery) {
     return replica.watches().publisher(range, afterTs, progressEvery);
+  }
+
+  @Override
+  public boolean followsClosely() {
+    GroupServer server = replica.server();
+    return !server.isElected()
+        && server.leader().isPresent()
+        && !replica.getsData()
+        && server.commitIndex() - replica.state().applied().applied().index() <= Pacing.MOST;
   }
 
   @Override

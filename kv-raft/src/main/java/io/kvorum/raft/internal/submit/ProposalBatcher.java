@@ -7,6 +7,8 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Pacing;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.EntryTimes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * when an entry completes, and the rest would wait for it. What fills a group already would gain
  * nothing by waiting, and does not.
  *
+ * That rule suits a busy processor. Where an entry mostly waits, for a long network or a slow disk,
+ * a further one is proposed after each fraction of that time, see Pacing.
+ *
  * A command is taken into a group just before the group is proposed. From then on it counts as perhaps
  * in the log; if the server refuses the group at its gate, it certainly is not.
  *
@@ -46,8 +51,8 @@ import org.jspecify.annotations.Nullable;
 final class ProposalBatcher {
 
   /**
-   * How many entries are under way at most, but for those that fill a group: one that is being
-   * fsynced, and the next. With more of them the same commands are spread over more fsyncs.
+   * How many entries are under way at most, unless they fill a group or are paced: one that is
+   * being fsynced, and the next. With more of them the same commands are spread over more fsyncs.
    */
   static final int OUTSTANDING = 2;
 
@@ -61,6 +66,7 @@ final class ProposalBatcher {
   static final int GROUP_BYTES = 1_000_000;
 
   private final Function<ProposalGate, CompletableFuture<RaftClientReply>> proposer;
+  private final Scheduler scheduler;
   private final int maxBytes;
   private final Consumer<EntryTimes> observer;
 
@@ -69,6 +75,9 @@ final class ProposalBatcher {
   private long waitingBytes;
   private int outstanding;
   private int commandsUnderWay;
+  private final Pacing pacing = new Pacing();
+  private long lastProposed;
+  private boolean hasAlarm;
   private boolean proposing; // a thread is at it, and looks again before it leaves
   private final ArrayDeque<Member> passing = new ArrayDeque<>();
   private int pauses;
@@ -84,9 +93,11 @@ final class ProposalBatcher {
    */
   ProposalBatcher(
       Function<ProposalGate, CompletableFuture<RaftClientReply>> proposer,
+      Scheduler scheduler,
       int maxBytes,
       Consumer<EntryTimes> observer) {
     this.proposer = proposer;
+    this.scheduler = scheduler;
     this.maxBytes = maxBytes;
     this.observer = observer;
   }
@@ -195,6 +206,7 @@ final class ProposalBatcher {
     } else {
       outstanding++;
       commandsUnderWay += group.size();
+      lastProposed = scheduler.ticker().nanos();
     }
     return group;
   }
@@ -231,10 +243,33 @@ final class ProposalBatcher {
   private boolean isWorthAnEntry() {
     return outstanding == 0
         || (outstanding < OUTSTANDING && waiting.size() >= commandsUnderWay)
-        || waitingBytes >= maxBytes;
+        || waitingBytes >= maxBytes
+        || isPaced();
+  }
+
+  /* Whether the next overlapping entry is due. For one that is due later there is an alarm. */
+  private boolean isPaced() {
+    long spacing = pacing.spacingNanos();
+    if (spacing == Pacing.NO_OVERLAP || outstanding >= Pacing.MOST || waiting.isEmpty()) {
+      return false;
+    }
+    long early = spacing - (scheduler.ticker().nanos() - lastProposed);
+    if (early > 0 && !hasAlarm) {
+      hasAlarm = true;
+      scheduler.later(early, this::alarm);
+    }
+    return early <= 0;
+  }
+
+  private void alarm() {
+    synchronized (this) {
+      hasAlarm = false;
+    }
+    proposeNext();
   }
 
   private void propose(List<Member> group) {
+    long began = scheduler.ticker().nanos();
     GatedCommand proposal =
         new GatedCommand(CommandPart.join(group.stream().map(Member::command).toList()));
     CompletableFuture<Void> unused =
@@ -242,6 +277,9 @@ final class ProposalBatcher {
             .apply(proposal)
             .handle(
                 (reply, error) -> {
+                  if (reply != null && reply.isSuccess()) {
+                    succeeded(began);
+                  }
                   try {
                     answer(group, proposal, reply, error);
                   } finally {
@@ -249,6 +287,10 @@ final class ProposalBatcher {
                   }
                   return null;
                 });
+  }
+
+  private synchronized void succeeded(long began) {
+    pacing.ended(began, scheduler.ticker().nanos());
   }
 
   private void done(int commands) {

@@ -75,7 +75,8 @@ public final class Submitter {
     this.reserve = reserve;
     this.inFlight = new InFlight(maxRequests, maxBytes);
     this.delayed = new InFlight(maxRequests, maxBytes);
-    this.groups = new ProposalBatcher(route::propose, ProposalBatcher.GROUP_BYTES, observer);
+    this.groups =
+        new ProposalBatcher(route::propose, scheduler, ProposalBatcher.GROUP_BYTES, observer);
     this.sessions =
         new WriteSessions(this::beside, scheduler, sessionTimeToLive, Ticker.SYSTEM::nanos);
     this.turns = new Turns(route, scheduler);

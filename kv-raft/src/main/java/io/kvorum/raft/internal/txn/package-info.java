@@ -15,10 +15,10 @@
  *
  * <p>So the snapshot need not be confirmed by other replicas, nor wait for what is committed and
  * not applied yet: one that is not the newest only makes a conflict likely. A leader begins at what
- * it has applied. Any other replica lags behind, and asks for a linearizable read timestamp. Where
- * nothing is committed, because the body wrote nothing or threw, such a timestamp is asked for
- * afterwards: if it is the one that was read at, the run counts, and otherwise the body runs once
- * more, there.
+ * it has applied. So does the first run on a follower that keeps up. Any other run asks for a
+ * linearizable read timestamp. Where nothing is committed, because the body wrote nothing or threw,
+ * such a timestamp is asked for afterwards: if it is the one that was read at, the run counts, and
+ * otherwise the body runs once more, there.
  */
 @NullMarked
 package io.kvorum.raft.internal.txn;

@@ -12,8 +12,10 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.observe.EntryTimes;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +36,9 @@ class ProposalBatcherTest {
 
   private final List<Proposed> proposed = new ArrayList<>();
   private final List<EntryTimes> times = new ArrayList<>();
-  private final ProposalBatcher groups = new ProposalBatcher(this::propose, MAX_BYTES, times::add);
+  private final ManualClock clock = new ManualClock();
+  private final ProposalBatcher groups =
+      new ProposalBatcher(this::propose, clock.scheduler(), MAX_BYTES, times::add);
 
   private record Proposed(ProposalGate gate, CompletableFuture<RaftClientReply> answer) {
 
@@ -80,6 +84,30 @@ class ProposalBatcherTest {
     assertThat(proposed).hasSize(4);
     apply(2); // nothing is under way: what waits goes, however little it is
     assertThat(proposed).extracting(Proposed::requests).containsExactly(1, 1, 6, 6, 2);
+  }
+
+  @Test
+  void onALongLineAnEntryGoesAfterAnEighthOfItsTime() {
+    for (int i = 0; i < 8; i++) {
+      callers(1);
+      clock.advance(Duration.ofMillis(80));
+      apply(i);
+    }
+    callers(5);
+    assertThat(proposed).hasSize(8 + 2);
+
+    clock.advance(Duration.ofMillis(9));
+    assertThat(proposed).hasSize(8 + 2);
+    clock.advance(Duration.ofMillis(1));
+    assertThat(proposed.subList(8, proposed.size()))
+        .extracting(Proposed::requests)
+        .containsExactly(1, 1, 3);
+
+    CompletableFuture<?> quiet = groups.pause(command -> false);
+    callers(1);
+    clock.advance(Duration.ofMillis(50));
+    assertThat(proposed).as("in a pause").hasSize(8 + 3);
+    assertThat(quiet).isNotDone();
   }
 
   /** What passes goes alone; the rest goes when the last pause has ended. */
@@ -186,6 +214,7 @@ class ProposalBatcherTest {
               }
               return answer;
             },
+            clock.scheduler(),
             Integer.MAX_VALUE,
             times::add);
     List<Caller> callers = IntStream.range(0, 100_000).mapToObj(i -> new Caller(1)).toList();

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.raft.internal.runtime.Pacing;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Bounds the appends that a follower has not answered, and so holds on its heap. Two keep a short
+ * line busy, as what comes together travels together. A long line gets more, if they are small.
+ * Thread-safe.
+ */
+public final class AppendWindow {
+
+  /** So many may be under way whatever their size. */
+  public static final int OF_ANY_SIZE = 2;
+
+  /** A further append is sent while those under way have less. */
+  private static final long SMALL_BYTES = 1024 * 1024;
+
+  private record Sent(long lastIndex, long bytes, long nanos) {}
+
+  private final Deque<Sent> unanswered = new ArrayDeque<>();
+  private final Pacing pacing = new Pacing();
+  private long bytes;
+
+  synchronized void sent(long lastIndex, long size, long now) {
+    unanswered.add(new Sent(lastIndex, size, now));
+    bytes += size;
+  }
+
+  /** The follower holds the log up to an index. */
+  synchronized void matched(long index, long now) {
+    while (!unanswered.isEmpty() && unanswered.element().lastIndex() <= index) {
+      Sent answered = unanswered.remove();
+      bytes -= answered.bytes();
+      pacing.ended(answered.nanos(), now);
+    }
+  }
+
+  /** No answer is awaited any more: the stream has broken, or the follower has refused one. */
+  synchronized void clear() {
+    unanswered.clear();
+    bytes = 0;
+  }
+
+  synchronized boolean isFull() {
+    return unanswered.size() >= OF_ANY_SIZE
+        && (bytes >= SMALL_BYTES || pacing.spacingNanos() == Pacing.NO_OVERLAP);
+  }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides whether exchanges with other replicas should overlap. They should while waiting is their
+ * cost: then they take about as long as the quickest one did, however many are under way. When the
+ * processor is the cost they queue and take longer, and fewer, larger ones do more. TCP Vegas tells
+ * a long line from a full one in the same way. Not thread-safe.
+ */
+public final class Pacing {
+
+  /** In the place of a spacing: the next exchange waits for one that is under way. */
+  public static final long NO_OVERLAP = Long.MAX_VALUE;
+
+  /** So many are under way at most. */
+  public static final int MOST = 16;
+
+  /** A call waits for half a spacing on average, a sixteenth of an exchange. */
+  private static final int SPACINGS = 8;
+
+  /** Below these two, an exchange more costs as much time as it saves. */
+  private static final long SHORTEST_EXCHANGE_NANOS = TimeUnit.MICROSECONDS.toNanos(1_500);
+
+  private static final long SHORTEST_SPACING_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+  /** One that meets an fsync under way takes up to twice as long, without any queue. */
+  private static final int SLOWEST = 2;
+
+  private static final int SAMPLES = 8;
+
+  /** The quickest exchange is forgotten after one or two such periods. */
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private long quickest = Long.MAX_VALUE;
+  private long quickestBefore = Long.MAX_VALUE;
+  private long periodBegan;
+  private long average;
+  private int samples;
+
+  /** An exchange has succeeded. */
+  public void ended(long began, long now) {
+    long took = now - began;
+    if (samples == 0 || now - periodBegan > PERIOD_NANOS) {
+      quickestBefore = now - periodBegan > 2 * PERIOD_NANOS ? Long.MAX_VALUE : quickest;
+      quickest = took;
+      periodBegan = now;
+    }
+    quickest = Math.min(quickest, took);
+    samples = Math.min(samples + 1, SAMPLES);
+    average += (took - average) / samples;
+  }
+
+  /** How long after the last exchange the next one may begin beside it, or {@link #NO_OVERLAP}. */
+  public long spacingNanos() {
+    long least = Math.min(quickest, quickestBefore);
+    return samples < SAMPLES || least < SHORTEST_EXCHANGE_NANOS || average / SLOWEST >= least
+        ? NO_OVERLAP
+        : Math.max(least / SPACINGS, SHORTEST_SPACING_NANOS);
+  }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class PacingTest {
+
+  private static final long MILLI = 1_000_000;
+
+  private final Pacing pacing = new Pacing();
+  private long now;
+
+  private void exchanges(int count, long nanos) {
+    for (int i = 0; i < count; i++) {
+      pacing.ended(now, now + nanos);
+      now += nanos;
+    }
+  }
+
+  @Test
+  void exchangesOverlapOnALongLineOnceThatIsKnown() {
+    exchanges(7, 80 * MILLI);
+    assertThat(pacing.spacingNanos()).isEqualTo(Pacing.NO_OVERLAP);
+
+    exchanges(1, 80 * MILLI);
+    assertThat(pacing.spacingNanos()).isEqualTo(10 * MILLI);
+  }
+
+  @Test
+  void theyDoNotOnAShortOne() {
+    exchanges(100, MILLI);
+
+    assertThat(pacing.spacingNanos()).isEqualTo(Pacing.NO_OVERLAP);
+  }
+
+  @Test
+  void theyStopWhenTheyQueueAndGoOnWhenThatIsOver() {
+    exchanges(20, 4 * MILLI);
+    exchanges(20, 12 * MILLI);
+    assertThat(pacing.spacingNanos()).isEqualTo(Pacing.NO_OVERLAP);
+
+    exchanges(20, 5 * MILLI);
+    assertThat(pacing.spacingNanos()).isEqualTo(MILLI / 2);
+  }
+
+  @Test
+  void aLineThatHasBecomeLongerIsLearnt() {
+    exchanges(20, MILLI);
+    exchanges(50, 80 * MILLI);
+    assertThat(pacing.spacingNanos()).isEqualTo(Pacing.NO_OVERLAP);
+
+    exchanges(250, 80 * MILLI);
+    assertThat(pacing.spacingNanos()).isEqualTo(10 * MILLI);
+  }
+}
