@@ -25,13 +25,12 @@ public final class Pacing {
 
   private static final long SHORTEST_SPACING_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  /** One that meets an fsync under way takes up to twice as long, without any queue. */
-  private static final int SLOWEST = 2;
+  /** One that meets an fsync under way takes twice as long, without any queue. */ private static final double SLOWEST = 2.5;
 
   private static final int SAMPLES = 8;
 
   /** The quickest exchange is forgotten after one or two such periods. */
-  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private long quickest = Long.MAX_VALUE;
   private long quickestBefore = Long.MAX_VALUE;
@@ -55,7 +54,7 @@ public final class Pacing {
   /** How long after the last exchange the next one may begin beside it, or {@link #NO_OVERLAP}. */
   public long spacingNanos() {
     long least = Math.min(quickest, quickestBefore);
-    return samples < SAMPLES || least < SHORTEST_EXCHANGE_NANOS || average / SLOWEST >= least
+    return samples < SAMPLES || least < SHORTEST_EXCHANGE_NANOS || average >= SLOWEST * least
         ? NO_OVERLAP
         : Math.max(least / SPACINGS, SHORTEST_SPACING_NANOS);
   }

@@ -48,10 +48,10 @@ class PacingTest {
   @Test
   void aLineThatHasBecomeLongerIsLearnt() {
     exchanges(20, MILLI);
-    exchanges(50, 80 * MILLI);
+    exchanges(30, 80 * MILLI);
     assertThat(pacing.spacingNanos()).isEqualTo(Pacing.NO_OVERLAP);
 
-    exchanges(250, 80 * MILLI);
+    exchanges(60, 80 * MILLI);
     assertThat(pacing.spacingNanos()).isEqualTo(10 * MILLI);
   }
 }
