@@ -100,8 +100,8 @@ final class JavadocExamples {
       for (Path file : javaFiles(place.getKey(), place.getValue())) {
         String text = Files.readString(file);
         Matcher type = TYPE.matcher(text);
-        boolean isHidden = text.contains("\n * @hidden\n");
-        if (type.find() && !isHidden && !file.getParent().endsWith("internal")) {
+        boolean needsNone = text.contains("\n * @hidden\n") && !text.contains("<pre>");
+        if (type.find() && !needsNone && !file.getParent().endsWith("internal")) {
           String javadoc = type.group(1) == null ? "" : type.group(1);
           Type old = types.put(type.group(2), new Type(file, type.group(2), text, javadoc));
           if (old != null) {
