@@ -103,6 +103,29 @@ final class RecoverTest {
     }
   }
 
+  @Test
+  void a_further_group_goes_on_alone_or_with_its_node() {
+    String dir = folder.resolve("n1").toString();
+    try (KvNode node = KvNode.open(Path.of(dir))) {
+      String members = "n1=" + Objects.requireNonNull(node.members().get("n1")).address();
+      node.groups().add("orders", members).kv().withTimeout(Duration.ofMinutes(1)).put(KEY, KEY);
+      await().atMost(Duration.ofMinutes(1)).until(() -> node.ready().isYes());
+    }
+
+    assertThat(Run.of("recover", dir, "--group", "other", "--yes").code()).isEqualTo(2);
+    assertThat(Run.of("recover", dir, "--group", "orders", "--cluster", "x").code()).isEqualTo(2);
+    assertThat(answering("no\n", "recover", dir, "--group", "orders").code()).isEqualTo(1);
+    assertThat(Run.of("recover", dir, "--group", "orders", "--yes").out())
+        .contains("holds replica n1 of group orders in cluster kvorum.")
+        .contains("groups().join(\"orders\")");
+    assertThat(Run.of("recover", dir, "--yes").out()).contains("Group orders goes on");
+
+    try (KvNode node = KvNode.builder().dataDir(Path.of(dir)).cluster("kvorum-2").start()) {
+      assertThat(node.groups().get("orders").kv().withTimeout(Duration.ofMinutes(1)).get(KEY))
+          .isEqualTo(KEY);
+    }
+  }
+
   private static Run answering(String answer, String... arguments) {
     InputStream before = System.in;
     System.setIn(new ByteArrayInputStream(answer.getBytes(UTF_8)));

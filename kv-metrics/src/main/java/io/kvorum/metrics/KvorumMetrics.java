@@ -63,6 +63,11 @@ import java.util.Deque;
  *     without TLS</td></tr>
  * </table>
  *
+ * <p>A further group has the same meters. A call of {@code groups().sharded()} may span groups, so
+ * its time, its conflicts and its lost leases count at the node. Its log entries count at the
+ * groups that hold them. All groups of a node report the same memory area {@code store}, which they
+ * share.
+ *
  * <p>The timers publish a histogram of sixteen buckets; a MeterFilter of yours can change that.
  * Once the replica is closed, the gauges are NaN. {@link #close} removes the meters. When a replica
  * or a group was started again, bind new metrics for it: they take the place of the old ones.

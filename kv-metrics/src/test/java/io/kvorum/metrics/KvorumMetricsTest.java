@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.micrometer.core.instrument.Meter;
@@ -12,6 +13,7 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,6 +80,42 @@ class KvorumMetricsTest {
     assertThat(gauge("kvorum.leader", "group", "kvorum/orders")).isEqualTo(1);
     assertThat(registry.find("kvorum.writes").tags("kind", "put", "group", "kvorum").timer())
         .satisfies(timer -> assertThat(timer == null || timer.count() == 0).isTrue());
+  }
+
+  @Test
+  void everyGroupHasAllMetersAndShardedCallsCountAtTheNode() {
+    String members = "n1=" + Objects.requireNonNull(node.members().get("n1")).address();
+    KvGroup orders = node.groups().add("orders", members);
+    String unused = orders.awaitLeader(Duration.ofSeconds(30));
+    node.groups().route(Routes.all("orders"));
+    new KvorumMetrics(node).bindTo(registry);
+    new KvorumMetrics(orders).bindTo(registry);
+
+    node.groups().sharded().put(KEY, KEY);
+
+    await().untilAsserted(() -> assertThat(puts("kvorum")).isEqualTo(1));
+    assertThat(puts("kvorum/orders")).isZero();
+    assertThat(registry.get("kvorum.log.fsync").tag("group", "kvorum/orders").timer().count())
+        .isPositive();
+    orders.kv().put(KEY, KEY);
+    node.kv().put(KEY, KEY);
+    await().untilAsserted(() -> assertThat(names("kvorum/orders")).isEqualTo(names("kvorum")));
+  }
+
+  private long puts(String group) {
+    return registry.find("kvorum.writes").tags("kind", "put", "group", group).timers().stream()
+        .mapToLong(Timer::count)
+        .sum();
+  }
+
+  private List<String> names(String group) {
+    return registry.getMeters().stream()
+        .map(Meter::getId)
+        .filter(id -> group.equals(id.getTag("group")))
+        .map(Meter.Id::getName)
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   @Test

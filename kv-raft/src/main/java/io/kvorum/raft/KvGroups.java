@@ -137,7 +137,7 @@ public final class KvGroups {
 
   /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
   void watchOver() {
-    first.watchOver(this::failures);
+    first.watchOver(this::failures, this::leaders);
     sharding.start();
     placement.start();
     loop.start();
@@ -164,8 +164,19 @@ public final class KvGroups {
     return failures;
   }
 
+  private Map<String, String> leaders() {
+    Map<String, String> leaders = new HashMap<>();
+    for (String name : groups.keySet()) {
+      replica(name).flatMap(Replica::leader).ifPresent(leader -> leaders.put(name, leader));
+    }
+    return leaders;
+  }
+
   private KvGroup startAgain(GroupFolder folder) {
     try {
+      if (folder.isRecovered()) {
+        return start(folder, alone(folder));
+      }
       Map<String, Member> members = folder.members();
       if (members.isEmpty()) {
         members = folder.joinedMembers(settings(folder, List.of(), List.of()));
@@ -213,6 +224,11 @@ public final class KvGroups {
     return Joining.withMembers(settings(folder, List.of(), nodes));
   }
 
+  /* As a recovery has left it; its log names the members that have joined since. */
+  private NodeSettings alone(GroupFolder folder) {
+    return settings(folder, List.of(host.settings().self()), List.of());
+  }
+
   private NodeSettings settings(
       GroupFolder folder, Collection<Member> members, List<String> toJoin) {
     return host.settings().ofGroup(folder.name(), folder.path(), members, toJoin);
@@ -221,7 +237,10 @@ public final class KvGroups {
   private KvGroup start(GroupFolder folder, NodeSettings settings) throws IOException {
     String name = folder.name();
     folder.endDeletion();
-    return KvGroup.start(name, host, port, settings, scope -> sharding.timestampsOf(name, scope));
+    KvGroup group =
+        KvGroup.start(name, host, port, settings, scope -> sharding.timestampsOf(name, scope));
+    group.replica().reportTo(first);
+    return group;
   }
 
   /**
@@ -329,9 +348,21 @@ public final class KvGroups {
     } else if (known != null) {
       known.close();
     }
-    KvGroup started = Threads.call("kvorum-" + host.id() + "-group", start);
+    KvGroup started =
+        Threads.call("kvorum-" + host.id() + "-group", () -> startRecovered(name).orElseGet(start));
     groups.put(name, started);
     return started;
+  }
+
+  private Optional<KvGroup> startRecovered(String name) {
+    GroupFolder folder = GroupFolder.of(host.directory(), name);
+    try {
+      return folder.isRecovered()
+          ? Optional.of(startWithNode(folder, alone(folder), folder::beginToJoin))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw failed(name, e);
+    }
   }
 
   private KvGroup begin(GroupFolder folder, String members, Map<String, Member> given) {
@@ -408,7 +439,7 @@ public final class KvGroups {
     SyncMode mode = host.settings().storeOptions().fsmSyncMode();
     StoreOptions options = StoreOptions.defaults();
     return RocksMvccStore.open(
-        folder, mode == null ? options : options.withFsmSyncMode(mode), host.cache());
+        folder, mode == null ? options : options.withFsmSyncMode(mode), host.cache().lean());
   }
 
   /* Empty if it has none that works. */
@@ -592,7 +623,8 @@ public final class KvGroups {
 
   /**
    * The groups that have {@link #route routes} as one store, with the request timeout of the node.
-   * Each call goes to the groups that hold its keys.
+   * Each call goes to the groups that hold its keys. Its time and its conflicts count in the
+   * statistics and observers of the node, not in those of the groups.
    *
    * <p>It keeps the promises of {@link ReplicatedKv}: a write and a transaction over several groups
    * take effect as a whole or not at all, and a read sees one moment of all groups. These things

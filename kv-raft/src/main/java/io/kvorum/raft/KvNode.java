@@ -735,7 +735,7 @@ public final class KvNode implements AutoCloseable {
      */
     Builder insecureTransport();
 
-    /** Sets a listener, which hears of a failure, a new leader, and a disk that runs low. */
+    /** Sets a listener, which hears of failures and leaders of all groups, and of a low disk. */
     default Builder listener(NodeListener listener) {
       throw new UnsupportedOperationException("this builder takes no listener");
     }

@@ -4,38 +4,45 @@ package io.kvorum.raft;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
-import io.kvorum.api.StoreOptions;
-import io.kvorum.api.SyncMode;
 import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Blob;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionState;
 import io.kvorum.raft.internal.backup.BackupBlobs;
 import io.kvorum.raft.internal.blob.BlobStore;
-import io.kvorum.raft.internal.log.RaftLogTail;
 import io.kvorum.raft.internal.log.StoredLog;
 import io.kvorum.raft.internal.member.PeerIncarnations;
-import io.kvorum.raft.internal.member.StoredMembers;
 import io.kvorum.raft.internal.node.DataDirectory;
 import io.kvorum.raft.internal.node.GroupFolder;
 import io.kvorum.raft.internal.node.HistoryFork;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
+import io.kvorum.raft.internal.node.StoppedReplica;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
-import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Continues a group that has lost a majority of its replicas for good. One replica that is left
@@ -46,6 +53,9 @@ import java.util.TreeMap;
  * new writes never mix. Acknowledged writes after {@link #last} are lost. So compare {@link #last}
  * of all replicas that are left, and take the one with the highest.
  *
+ * <p>The further groups of the node go on in the new cluster, each with this node as its only
+ * member. To continue one further group while its cluster goes on, see {@link #open(Path, String)}.
+ *
  * <pre>{@code
  * try (Recovery recovery = Recovery.open(dir)) {
  *   System.out.println("the log ends at " + recovery.last()); // take the replica with the highest
@@ -55,42 +65,59 @@ import java.util.TreeMap;
  */
 public final class Recovery implements AutoCloseable {
 
+  private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
   private static final String SCRATCH = "recovery";
 
   private final Path dir;
   private final DirectoryLock lock;
-  private final ReplicaIdentity identity;
-  private final Path log;
-  private final SortedMap<String, String> members;
-  private final LogPosition last;
-  private final Instant written;
+  private final ReplicaIdentity node;
+  private final @Nullable String group;
+  private final StoppedReplica lost;
+  private final SortedMap<String, StoppedReplica> further = new TreeMap<>();
 
-  private Recovery(Path dir, DirectoryLock lock) throws IOException {
+  private Recovery(Path dir, DirectoryLock lock, @Nullable String group) throws IOException {
     this.dir = dir;
     this.lock = lock;
-    this.identity = ReplicaIdentity.read(dir);
-    if (!identity.remembers()) {
+    this.node = ReplicaIdentity.read(dir);
+    this.group = group;
+    if (group == null) {
+      this.lost = StoppedReplica.read(dir);
+      for (GroupFolder folder : GroupFolder.all(dir)) {
+        try {
+          further.put(folder.name(), readFurther(folder));
+        } catch (InvalidArgumentException | StoreCorruptException e) {
+          LOG.warn("group {} cannot go on in a new cluster: {}", folder.name(), e.getMessage());
+        }
+      }
+    } else if (node.isRecovering()) {
+      throw new InvalidArgumentException(
+          "the recovery of the node in " + dir + " was interrupted; do that one again");
+    } else {
+      this.lost = readFurther(GroupFolder.of(dir, group));
+    }
+  }
+
+  private StoppedReplica readFurther(GroupFolder folder) throws IOException {
+    if (!ReplicaCheck.isReplica(folder.path())) {
+      throw new InvalidArgumentException(dir + " holds no replica of group " + folder.name());
+    }
+    StoppedReplica replica = StoppedReplica.read(folder.path());
+    ReplicaIdentity identity = replica.identity();
+    String cluster = NodeSettings.clusterOf(node.cluster(), folder.name());
+    if (!node.isRecovering() && !cluster.equals(identity.cluster())) {
+      throw new InvalidArgumentException(
+          folder.path() + " holds the data of " + identity.cluster() + ", not of " + cluster);
+    } else if (!replica.members().isEmpty()
+        && !identity.isRecovering()
+        && !replica.members().containsKey(identity.replica())) {
       throw new InvalidArgumentException(
           "replica "
               + identity.replica()
-              + " in "
-              + dir
-              + " was still getting its copy of the data: recover from another replica");
+              + " was removed from group "
+              + folder.name()
+              + ": recover from another replica");
     }
-    // An interrupted recovery leaves the old log, the new one, or none.
-    this.log =
-        DurableFiles.list(dir.resolve("raft")).stream()
-            .map(group -> group.resolve("current"))
-            .filter(Files::isDirectory)
-            .findFirst()
-            .orElse(DataDirectory.log(dir, identity.cluster()));
-    this.members = new TreeMap<>(StoredMembers.read(log));
-    RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.LONGEST_ENTRY_BYTES);
-    try (CheckpointableStore store = openStore(dir)) {
-      LogPosition applied = store.appliedPosition();
-      this.last = StoredLog.last(log).filter(entry -> entry.isAfter(applied)).orElse(applied);
-      this.written = Instant.ofEpochMilli(store.lastCommitTs() >>> 16);
-    }
+    return replica;
   }
 
   /**
@@ -103,6 +130,21 @@ public final class Recovery implements AutoCloseable {
    * @throws StoreFailedException if it cannot be read
    */
   public static Recovery open(Path dataDir) {
+    return openGroup(dataDir, null);
+  }
+
+  /**
+   * Opens a node's replica of a further group, for {@link #begin()}. All other methods then tell of
+   * that group. Changes nothing, and throws as {@link #open(Path)}.
+   *
+   * @param dataDir the data directory of the node
+   */
+  public static Recovery open(Path dataDir, String group) {
+    KvGroups.checkName(group);
+    return openGroup(dataDir, group);
+  }
+
+  private static Recovery openGroup(Path dataDir, @Nullable String group) {
     Path dir = dataDir.toAbsolutePath().normalize();
     if (!ReplicaCheck.isReplica(dir)) {
       throw new InvalidArgumentException(dir + " is no replica's data directory");
@@ -110,7 +152,7 @@ public final class Recovery implements AutoCloseable {
     try {
       DirectoryLock lock = DirectoryLock.takeExisting(dir);
       try {
-        return new Recovery(dir, lock);
+        return new Recovery(dir, lock, group);
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;
@@ -122,32 +164,42 @@ public final class Recovery implements AutoCloseable {
 
   /** The id of the replica. */
   public String replica() {
-    return identity.replica();
+    return node.replica();
   }
 
   /** The name of its cluster. */
   public String cluster() {
-    return identity.recovers();
+    return node.recovers();
   }
 
   /** The address of each member of the old group, by name, as this replica knows them. */
   public SortedMap<String, String> members() {
-    return new TreeMap<>(members);
+    return new TreeMap<>(lost.members());
   }
 
   /** The position of the last log entry on this replica. All entries up to it are kept. */
   public LogPosition last() {
-    return last;
+    return lost.last();
   }
 
   /** The approximate time of the newest write that this replica has applied. */
   public Instant written() {
-    return written;
+    return lost.written();
+  }
+
+  /**
+   * The further groups that go on in the new cluster, each with its {@link #last} entry. A replica
+   * that is damaged, was removed, or was still getting its copy is not among them; its files stay.
+   */
+  public SortedMap<String, LogPosition> groups() {
+    SortedMap<String, LogPosition> ends = new TreeMap<>();
+    further.forEach((name, replica) -> ends.put(name, replica.last()));
+    return ends;
   }
 
   /**
    * The keys of large values whose bytes this replica lacks, in order. Such a value cannot be read
-   * in the new group. Reads all large values.
+   * in the new group. Reads all large values, those of {@link #groups} too.
    */
   public List<byte[]> incompleteValues() {
     return completeValues(List.of());
@@ -163,7 +215,7 @@ public final class Recovery implements AutoCloseable {
    */
   public List<byte[]> completeValues(List<Path> sources) {
     ArgumentChecks.notNull(sources, "sources");
-    try (Scratch scratch = Scratch.in(dir)) {
+    try {
       List<Path> directories = new ArrayList<>();
       for (Path source : sources) {
         if (!Files.isDirectory(source)) {
@@ -171,18 +223,30 @@ public final class Recovery implements AutoCloseable {
         }
         directories.addAll(BackupBlobs.in(source));
       }
-      // On a copy: the end of the log counts as committed only when the recovery begins.
-      Path checkpoint = scratch.path().resolve("checkpoint");
-      try (CheckpointableStore store = openStore(dir)) {
-        LogPosition unused = store.checkpoint(checkpoint);
+      SortedSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+      keys.addAll(completeValues(lost, directories));
+      for (StoppedReplica replica : further.values()) {
+        keys.addAll(completeValues(replica, directories));
       }
-      try (CheckpointableStore copy = openStore(scratch.path())) {
-        copy.installCheckpoint(checkpoint);
-        StoredLog.applyAll(log, copy);
-        return BlobReads.keys(copy, lackingAfterCopying(copy, directories));
-      }
+      return List.copyOf(keys);
     } catch (IOException e) {
       throw DataDirectory.unusable(dir, e);
+    }
+  }
+
+  /* On a copy: the end of the log counts as committed only when the recovery begins. */
+  private List<byte[]> completeValues(StoppedReplica replica, List<Path> directories)
+      throws IOException {
+    try (Scratch scratch = Scratch.in(replica.dir())) {
+      Path checkpoint = scratch.path().resolve("checkpoint");
+      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
+        LogPosition unused = store.checkpoint(checkpoint);
+      }
+      try (CheckpointableStore copy = StoppedReplica.openStore(scratch.path())) {
+        copy.installCheckpoint(checkpoint);
+        StoredLog.applyAll(replica.log(), copy);
+        return BlobReads.keys(copy, lackingAfterCopying(copy, directories));
+      }
     }
   }
 
@@ -203,8 +267,9 @@ public final class Recovery implements AutoCloseable {
   }
 
   /**
-   * Makes this replica the only member of a new cluster, with a new history; durable on return.
-   * After a crash in the middle, the replica starts only when this call was repeated.
+   * Makes this node the only member of a new cluster and of its {@link #groups}, with new
+   * histories; durable on return. After a crash in the middle, the replica starts only when this
+   * call was repeated.
    *
    * @param cluster the name of the new cluster
    * @param address {@code host:port} at which the others will reach the replica
@@ -212,34 +277,119 @@ public final class Recovery implements AutoCloseable {
    *     the form {@code host:port}
    */
   public void begin(String cluster, String address) {
+    if (group != null) {
+      throw new InvalidArgumentException(
+          "group " + group + " stays in its cluster: call begin() without arguments");
+    }
     Member unused = Member.of(replica(), address);
     if (cluster.isBlank() || cluster.equals(cluster())) {
       throw new InvalidArgumentException(
           "the new cluster needs a name other than \"" + cluster() + "\"");
     }
-    try (Scratch scratch = Scratch.in(dir);
-        CheckpointableStore store = openStore(dir)) {
-      identity.beginRecovery(cluster);
-      StoredLog.applyAll(log, store);
-      // The store holds everything now. A rename leaves no half of a log behind.
-      for (Path group : DurableFiles.list(dir.resolve("raft"))) {
-        DurableFiles.rename(group, scratch.path().resolve(group.getFileName()));
+    try {
+      node.beginRecovery(cluster);
+      for (GroupFolder folder : GroupFolder.all(dir)) {
+        if (!further.containsKey(folder.name())) {
+          folder.end(); // it belongs to the old cluster; its data stays
+        }
       }
-      DurableFiles.sync(dir.resolve("raft"));
-      HistoryFork.begin(store, dir, cluster);
-      for (GroupFolder further : GroupFolder.all(dir)) {
-        further.end(); // it belongs to the old cluster; its data stays
+      commitDecided(cluster);
+      for (Map.Entry<String, StoppedReplica> each : further.entrySet()) {
+        fork(each.getValue(), NodeSettings.clusterOf(cluster, each.getKey()), HistoryFork::begin);
+        endFurther(each.getKey(), each.getValue());
       }
-      PeerIncarnations.forget(dir);
-      identity.endRecovery();
+      fork(lost, cluster, HistoryFork::begin);
+      node.endRecovery();
     } catch (IOException e) {
       throw DataDirectory.unusable(dir, e);
     }
   }
 
-  private static CheckpointableStore openStore(Path dir) {
-    return RocksMvccStore.open(
-        dir.resolve("store"), StoreOptions.defaults().withFsmSyncMode(SyncMode.SYNC));
+  /**
+   * Makes this node the only member of the further group, with a new history; durable on return.
+   * The group keeps its name and its routes. After a crash in the middle, it starts only when this
+   * call was repeated.
+   *
+   * <p>Other nodes must delete their replicas of the group before they {@link KvGroups#join join}
+   * it. Old replicas never mix with the new ones, but a majority of them would serve the old data.
+   *
+   * @throws InvalidArgumentException unless this was opened by {@link #open(Path, String)}
+   */
+  public void begin() {
+    if (group == null) {
+      throw new InvalidArgumentException(
+          "the first group goes on as a new cluster: call begin(cluster, address)");
+    }
+    String cluster = NodeSettings.clusterOf(cluster(), group);
+    try {
+      lost.identity().beginRecovery(cluster, replica());
+      fork(lost, cluster, HistoryFork::beginInCluster);
+      endFurther(group, lost);
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dir, e);
+    }
+  }
+
+  /*
+   * The id of a transaction names its coordinator in the old cluster, so none can end later. Those
+   * that a coordinator here has committed are committed everywhere, before any fork aborts the rest.
+   */
+  private void commitDecided(String cluster) throws IOException {
+    Set<TransactionId> prepared = new HashSet<>();
+    for (Map.Entry<String, StoppedReplica> each : further.entrySet()) {
+      StoppedReplica replica = each.getValue();
+      replica.identity().beginRecovery(NodeSettings.clusterOf(cluster, each.getKey()), replica());
+      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
+        StoredLog.applyAll(replica.log(), store);
+        prepared.addAll(StateReads.prepared(store));
+      }
+    }
+    if (prepared.isEmpty()) {
+      return;
+    }
+    Set<TransactionId> committed = new HashSet<>();
+    for (StoppedReplica replica : further.values()) {
+      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
+        prepared.stream().filter(id -> isCommitted(store, id)).forEach(committed::add);
+      }
+    }
+    for (StoppedReplica replica : further.values()) {
+      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
+        HistoryFork.commit(
+            store, StateReads.prepared(store).stream().filter(committed::contains).toList());
+      }
+    }
+  }
+
+  /* In the coordinator, or in a participant that has heard from it. */
+  private static boolean isCommitted(CheckpointableStore store, TransactionId id) {
+    return StateReads.transaction(store, id)
+        .filter(state -> state instanceof TransactionState.Ended end && end.isCommitted())
+        .isPresent();
+  }
+
+  private interface Fork {
+    void begin(CheckpointableStore store, Path root, String cluster) throws IOException;
+  }
+
+  private static void fork(StoppedReplica replica, String cluster, Fork fork) throws IOException {
+    Path root = replica.dir();
+    try (Scratch scratch = Scratch.in(root);
+        CheckpointableStore store = StoppedReplica.openStore(root)) {
+      StoredLog.applyAll(replica.log(), store);
+      // The store holds everything now. A rename leaves no half of a log behind.
+      for (Path log : DurableFiles.list(root.resolve("raft"))) {
+        DurableFiles.rename(log, scratch.path().resolve(log.getFileName()));
+      }
+      DurableFiles.sync(root.resolve("raft"));
+      fork.begin(store, root, cluster);
+      PeerIncarnations.forget(root);
+    }
+  }
+
+  private void endFurther(String name, StoppedReplica replica) throws IOException {
+    GroupFolder.of(dir, name).beginRecovered();
+    replica.identity().endRecovery();
   }
 
   @Override

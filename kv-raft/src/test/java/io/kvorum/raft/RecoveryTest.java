@@ -95,9 +95,11 @@ class RecoveryTest {
     Path dir = folder.resolve("n1");
     try (KvNode n1 = described(1).start()) {
       n1.kv().put(KEY, KEY);
-      var unused = n1.groups().add("further", "n1=" + addresses.get(0));
+      n1.groups().add("further", "n1=" + addresses.get(0)).kv().withTimeout(PATIENCE).put(KEY, KEY);
+      await().atMost(PATIENCE).until(() -> n1.ready().isYes());
     }
     ReplicaIdentity.read(dir).beginRecovery("second");
+    ReplicaIdentity.read(dir.resolve("groups/further")).beginRecovery("second/further");
     assertThatThrownBy(() -> described(1).cluster("second").start())
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("was interrupted; do it again");
@@ -107,8 +109,7 @@ class RecoveryTest {
     }
     try (KvNode n1 = described(1).cluster("third").start()) {
       await().atMost(PATIENCE).until(() -> n1.ready().isYes());
-      assertThat(n1.groups().all()).isEmpty();
-      assertThat(dir.resolve("groups/further/store")).isDirectory();
+      assertThat(n1.groups().get("further").kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(KEY);
       assertThat(n1.kv().get(KEY)).isEqualTo(KEY);
     }
   }

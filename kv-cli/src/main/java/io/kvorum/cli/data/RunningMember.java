@@ -38,7 +38,7 @@ public final class RunningMember implements KeySpace {
       Function<RemoteCluster, ReplicatedKv> store) {
     this.cluster = cluster;
     this.store = store;
-    this.maxValueBytes = cluster.maxValueBytes(isFirst);
+    this.maxValueBytes = cluster.maxValueBytes();
     try {
       this.replica = cluster.replica(group);
       boolean isSharded = group == null && !isFirst;

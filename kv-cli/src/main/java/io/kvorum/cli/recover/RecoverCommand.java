@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.recover;
 
+import io.kvorum.api.LogPosition;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.raft.Recovery;
+import io.kvorum.store.DurableFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -36,7 +38,8 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = {
       "Lets a group go on that has lost a majority of its replicas for good.",
-      "The replica in DIR, which must not run, becomes the first member of a new cluster."
+      "The replica in DIR, which must not run, becomes the first member of a new cluster.",
+      "With --group it becomes the only member of that further group, and the cluster stays."
     },
     footer = {
       "",
@@ -76,6 +79,12 @@ public final class RecoverCommand implements Callable<Integer> {
               + " lacks; may be repeated")
   private List<Path> valuesFrom = new ArrayList<>();
 
+  @Option(
+      names = "--group",
+      paramLabel = "NAME",
+      description = "a further group (default: the first one, with all others of the node)")
+  private @Nullable String group;
+
   @Option(names = "--yes", description = "do not ask")
   private boolean yes;
 
@@ -92,6 +101,13 @@ public final class RecoverCommand implements Callable<Integer> {
       if (!Files.isDirectory(source)) {
         throw new InvalidInputException("--values-from: there is no directory " + source);
       }
+    }
+    if (group != null) {
+      if (cluster != null || !members.isEmpty()) {
+        throw new ParameterException(
+            command.commandLine(), "--group keeps the cluster: leave out --cluster and --members");
+      }
+      return recoverGroup(out, group);
     }
     try (Recovery recovery = Recovery.open(dir)) {
       String replica = recovery.replica();
@@ -120,20 +136,80 @@ public final class RecoverCommand implements Callable<Integer> {
           recovery.written(),
           name);
       tellIncomplete(out, recovery.completeValues(valuesFrom));
-      if (Files.isDirectory(dir.resolve("groups"))) {
-        out.println(
-            "Further groups of this node do not go on in the new cluster: restore them from a backup.");
-      }
-      if (!yes && !isConfirmed(out)) {
-        out.println(
-            valuesFrom.isEmpty() ? "Nothing was changed." : "Only large values were copied.");
-        out.flush();
+      tellGroups(out, recovery.groups());
+      if (!mayGoOn(out)) {
         return NOT_DONE;
       }
       recovery.begin(name, address);
       tellWhatIsNext(out, replica, address, name, wanted);
       return DONE;
     }
+  }
+
+  private int recoverGroup(PrintWriter out, String name) {
+    if (!Files.isDirectory(dir.resolve("groups").resolve(name))) {
+      throw new InvalidInputException("--group: " + dir + " holds no replica of group " + name);
+    }
+    try (Recovery recovery = Recovery.open(dir, name)) {
+      out.printf(
+          Locale.ROOT,
+          """
+          %s holds replica %s of group %s in cluster %s.
+          Its log ends at entry %d of term %d. The newest write that it has applied is of %s.
+          What the group has acknowledged later is lost, unless another replica has it.
+          This replica becomes the only member of the group. The other old members must not come back with their data.
+          """,
+          dir,
+          recovery.replica(),
+          name,
+          recovery.cluster(),
+          recovery.last().index(),
+          recovery.last().term(),
+          recovery.written());
+      tellIncomplete(out, recovery.completeValues(valuesFrom));
+      if (!mayGoOn(out)) {
+        return NOT_DONE;
+      }
+      recovery.begin();
+      out.printf(
+          Locale.ROOT,
+          "Done. Delete groups/%s in the data directories of the other nodes, while they are stopped.%n"
+              + "Start %s as before. Then call groups().join(\"%s\") on each node that is to be a member.%n",
+          name,
+          recovery.replica(),
+          name);
+      out.flush();
+      return DONE;
+    }
+  }
+
+  private void tellGroups(PrintWriter out, Map<String, LogPosition> ends) {
+    ends.forEach(
+        (name, last) ->
+            out.printf(
+                Locale.ROOT,
+                "Group %s goes on with this node alone. Its log ends at entry %d of term %d.%n",
+                name,
+                last.index(),
+                last.term()));
+    try {
+      for (Path folder : DurableFiles.list(dir.resolve("groups"))) {
+        if (!ends.containsKey(String.valueOf(folder.getFileName()))) {
+          out.println("The group in " + folder + " does not go on: restore it from a backup.");
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private boolean mayGoOn(PrintWriter out) {
+    if (yes || isConfirmed(out)) {
+      return true;
+    }
+    out.println(valuesFrom.isEmpty() ? "Nothing was changed." : "Only large values were copied.");
+    out.flush();
+    return false;
   }
 
   private static void tellIncomplete(PrintWriter out, List<byte[]> keys) {

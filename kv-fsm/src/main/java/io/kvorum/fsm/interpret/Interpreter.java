@@ -194,6 +194,9 @@ public final class Interpreter {
         return uploads.replace(replace, now);
       } else if (request instanceof Request.AbortUpload abort) {
         return uploads.abort(abort.upload(), now);
+      } else if (request instanceof Request.Staged staged) {
+        Request inner = uploads.take(staged, now);
+        return inner == null ? new Outcome.UploadUnknown() : carryOut(position, inner, now);
       } else if (request instanceof Request.Fence) {
         return new Outcome.Fenced(); // as the outcome of its sequence it does what it is for
       }

@@ -81,6 +81,9 @@ public final class InterpreterLimits {
   /** Most uploads that are open at the same time. */
   public static final int UPLOADS = 1_024;
 
+  /** Most bytes of a staged request: above the longest command that any settings allow. */
+  public static final int STAGED_BYTES = 258 << 20;
+
   /** Shortest time without progress after which an upload is given up. */
   public static final long MIN_UPLOAD_MILLIS = 1_000;
 

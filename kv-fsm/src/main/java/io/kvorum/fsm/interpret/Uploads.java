@@ -7,9 +7,13 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.wire.Blob;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.MalformedCommandException;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.UploadState;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToIntFunction;
@@ -230,6 +234,51 @@ final class Uploads {
     giveUp(parts, replace.upload());
     batch.advanceTo(now);
     return new Outcome.Committed(now);
+  }
+
+  /** Drops an upload, and returns the request that it held; null if there is no such upload. */
+  @Nullable Request take(Request.Staged staged, long now) {
+    UploadKeys keys = UploadKeys.CHUNKS;
+    UploadState state = openAt(keys, staged.upload(), now);
+    if (state == null) {
+      return null;
+    }
+    if (state.length() != staged.length() || state.length() > InterpreterLimits.STAGED_BYTES) {
+      giveUp(keys, staged.upload());
+      throw new InvalidArgumentException(
+          "an upload of "
+              + state.length()
+              + " bytes cannot be a staged request of "
+              + staged.length());
+    }
+    ByteBuffer bytes = ByteBuffer.allocate((int) state.length());
+    for (long number = 0; number < state.chunks(); number++) {
+      byte[] chunk = batch.getRecord(keys.pieceOf(staged.upload(), number));
+      if (chunk == null) {
+        throw new StoreCorruptException("chunk " + number + " of an upload is missing", null);
+      }
+      bytes.put(chunk);
+    }
+    giveUp(keys, staged.upload());
+    return writeIn(bytes.array());
+  }
+
+  /* No leader has seen these bytes before they were in the log, so they must not stop a replica. */
+  private static Request writeIn(byte[] bytes) {
+    Request request;
+    try {
+      request = Commands.decodeRequest(bytes);
+    } catch (MalformedCommandException e) {
+      throw new InvalidArgumentException("the staged bytes are no request");
+    }
+    if (!(request instanceof Request.Write
+        || request instanceof Request.OnePhase
+        || request instanceof Request.Prepare
+        || request instanceof Request.Received)) {
+      throw new InvalidArgumentException("only writes and transactions can be staged");
+    }
+    Proposable.check(new Command(0, List.of(request)));
+    return request;
   }
 
   Outcome abort(long upload, long now) {

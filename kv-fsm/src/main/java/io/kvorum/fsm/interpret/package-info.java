@@ -163,6 +163,11 @@
  * see {@link io.kvorum.fsm.interpret.FeatureLevel}. The effect of a request may differ from one
  * level to the next, never between replicas.
  *
+ * <p><b>Staged requests.</b> A Write, OnePhase, Prepare or Received that is longer than an entry
+ * comes as the chunks of an upload. {@code Staged} drops this upload, whatever the outcome, and
+ * carries the request out at its own place in the log. It is answered UploadUnknown if the upload
+ * is gone, and Invalid if the chunks are not such a request of the given length.
+ *
  * <p><b>Histories.</b> {@code BeginHistory} appends to the {@link io.kvorum.fsm.interpret.Lineage}.
  * A group reaches level 3 by this request, so from that level on its history has an id.
  *

@@ -66,6 +66,23 @@ public final class Commands {
   }
 
   /**
+   * Decodes the bytes of {@link #request}. The result shares no array with them.
+   *
+   * @throws MalformedCommandException if they are no request
+   */
+  public static Request decodeRequest(byte[] bytes) {
+    CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+    in.enableAliasing(true);
+    try {
+      RequestProto request = RequestProto.parseFrom(in);
+      in.checkLastTagWas(0);
+      return RequestDecoder.toRequest(request, null);
+    } catch (IOException e) {
+      throw new MalformedCommandException("these " + bytes.length + " bytes are no request", e);
+    }
+  }
+
+  /**
    * The same command with the leader's clock hint, and with the version that its requests need. The
    * bytes of {@code command} are not encoded again.
    *

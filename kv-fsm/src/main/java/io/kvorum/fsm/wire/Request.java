@@ -46,6 +46,9 @@ public sealed interface Request {
   /** From this level on there is a catalog of placement, and learners may stay learners. */
   int PLACEMENT_LEVEL = 3;
 
+  /** From this level on a request may be longer than an entry of the log. */
+  int STAGED_LEVEL = 3;
+
   /**
    * The feature level of the group from which on its log may hold this request; 1: always. A new
    * kind of request names the level it came with.
@@ -533,4 +536,17 @@ public sealed interface Request {
    * with it that has not been carried out so far never will be.
    */
   record Fence() implements Request {}
+
+  /**
+   * Carry out the request whose bytes, as {@link Commands#request} makes them, are the chunks of an
+   * upload, and drop the upload. The outcome is that of this request.
+   *
+   * @param length of all chunks together
+   */
+  record Staged(long upload, long length) implements Request {
+    @Override
+    public int level() {
+      return STAGED_LEVEL;
+    }
+  }
 }

@@ -138,6 +138,10 @@ final class RequestDecoder {
         yield new Request.BeginHistory(
             new UUID(begin.getIdHigh(), begin.getIdLow()), begin.getForkAt(), begin.getFoundedAt());
       }
+      case STAGED -> {
+        checkKnown(request.getStaged(), "staged request");
+        yield new Request.Staged(request.getStaged().getUpload(), request.getStaged().getLength());
+      }
       case KIND_NOT_SET -> throw new MalformedCommandException("an empty request", null);
     };
   }

@@ -21,6 +21,7 @@ import io.kvorum.fsm.wire.WireProto.ReplaceUploadProto;
 import io.kvorum.fsm.wire.WireProto.RequestProto;
 import io.kvorum.fsm.wire.WireProto.RoutesProto;
 import io.kvorum.fsm.wire.WireProto.SessionProto;
+import io.kvorum.fsm.wire.WireProto.StagedProto;
 import io.kvorum.fsm.wire.WireProto.TransactionIdProto;
 import io.kvorum.fsm.wire.WireProto.TransactionProto;
 import io.kvorum.fsm.wire.WireProto.UpdateProto;
@@ -97,6 +98,9 @@ final class RequestEncoder {
               .setIdLow(begin.id().getLeastSignificantBits())
               .setForkAt(begin.forkAt())
               .setFoundedAt(begin.foundedAt()));
+    } else if (inner instanceof Request.Staged staged) {
+      proto.setStaged(
+          StagedProto.newBuilder().setUpload(staged.upload()).setLength(staged.length()));
     } else if (!upload(inner, proto)) {
       proto.setSession(session(inner));
     }

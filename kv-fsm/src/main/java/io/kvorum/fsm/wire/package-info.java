@@ -27,6 +27,7 @@
  *                                                           none, and upload 0: a new one
  *                | RaiseLevel { level }                     since version 2
  *                | BeginHistory { id, fork_at, founded_at } since version 3
+ *                | Staged { upload, length }                since version 3
  *                | Lease { lease, sequence, acknowledged, millis, owner, step..., ends }
  *                                                           since version 3
  *                | Settled { id }                           since version 2
@@ -100,7 +101,7 @@
  *   <li>2 adds RaiseLevel, values whose time to live begins with their commit, transactions over
  *       several groups (participants, Settled and Decide), Routes, what hands ranges over, and
  *       UploadParts. Of the release 0.2.
- *   <li>3 adds BeginHistory, Lease, updates, assumed writes and the catalog of placement.
+ *   <li>3 adds BeginHistory, Lease, Staged, updates, assumed writes and the catalog of placement.
  * </ul>
  */
 @NullMarked

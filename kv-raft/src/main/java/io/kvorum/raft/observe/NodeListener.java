@@ -18,7 +18,7 @@ public interface NodeListener {
   default void failed(Throwable reason) {}
 
   /**
-   * Another replica leads than before.
+   * Another replica leads the first group than before.
    *
    * @param leader its id, which may be this replica's own; empty while no leader is known
    */
@@ -41,4 +41,13 @@ public interface NodeListener {
    * @param group its name
    */
   default void groupFailed(String group, Throwable reason) {}
+
+  /**
+   * Another replica leads a further group of the node than before.
+   *
+   * @param group its name
+   * @param leader its id, which may be this node's own; empty while no leader is known, and once
+   *     the group has stopped here or was removed
+   */
+  default void groupLeaderChanged(String group, Optional<String> leader) {}
 }

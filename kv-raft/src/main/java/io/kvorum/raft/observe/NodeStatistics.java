@@ -69,7 +69,7 @@ public record NodeStatistics(
    * The memory budget of this replica, and its use. Your own objects are not counted.
    *
    * @param budget the whole budget
-   * @param store native memory of the replicated store
+   * @param store native memory of the replicated stores, which all groups of the node share
    * @param maxStore the part of the budget for that
    * @param localStore native memory of the node-local store
    * @param maxLocalStore the part of the budget for that

@@ -20,7 +20,6 @@ import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.Durability;
 import io.kvorum.store.rocks.db.FailStop;
 import io.kvorum.store.rocks.db.RecordIterator;
-import io.kvorum.store.rocks.db.StoreMemory;
 import io.kvorum.store.rocks.db.WalTail;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -72,7 +71,7 @@ final class Engine implements AutoCloseable {
     this.timestamps = times == null ? Timestamps.ZERO : StoreRecords.decodeTimestamps(times);
     this.prefixDeletes = new PrefixDeletes(db);
     this.collector = new Collector(db);
-    this.newest = new NewestCache(StoreMemory.of(options).newest());
+    this.newest = new NewestCache(db.memory().newest());
     // Opening has moved what the write-ahead log held into table files.
     this.synced = applied;
     this.flusher =

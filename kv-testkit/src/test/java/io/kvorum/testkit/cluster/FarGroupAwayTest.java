@@ -144,10 +144,9 @@ final class FarGroupAwayTest {
     return inTime ? end : new CompletableFuture<>();
   }
 
-  /** By the limit of the group, which is lower than that of the node's first one. */
   @Test
   void aValueThatIsTooLongIsRefusedHere() {
-    assertThatThrownBy(() -> kv.put(AWAY, new byte[1024 * 1024 + 1]))
+    assertThatThrownBy(() -> kv.put(AWAY, new byte[16 * 1024 * 1024 + 1]))
         .isInstanceOf(InvalidArgumentException.class);
   }
 

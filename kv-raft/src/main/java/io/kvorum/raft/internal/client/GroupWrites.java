@@ -46,30 +46,26 @@ public final class GroupWrites {
   private final Submitter submitter;
   private final GroupLevel level;
   private final LongSupplier now;
-  private final int maxValueBytes;
-  private final Duration uploadTimeToLive;
+  private final WriteLimits limits;
   private final Serving serving;
   private final AtomicLong lastOwnCommitTs = new AtomicLong();
   private final BlobReplicator parts;
 
   /**
    * @param now what a commit's timestamp would be about now
-   * @param uploadTimeToLive how long a value that is written in parts lives without progress
    * @param parts stores the bytes of large values on the voters
    */
   public GroupWrites(
       Submitter submitter,
       GroupLevel level,
       LongSupplier now,
-      int maxValueBytes,
-      Duration uploadTimeToLive,
+      WriteLimits limits,
       Serving serving,
       BlobReplicator parts) {
     this.submitter = submitter;
     this.level = level;
     this.now = now;
-    this.maxValueBytes = maxValueBytes;
-    this.uploadTimeToLive = uploadTimeToLive;
+    this.limits = limits;
     this.serving = serving;
     this.parts = parts;
   }
@@ -254,6 +250,9 @@ public final class GroupWrites {
    */
   public PendingWrite carryOut(Request request, Deadline deadline) {
     ByteString encoded = Commands.request(request); // now: the caller may change its arrays later
+    if (StagedWrite.isNeeded(request, encoded, limits)) {
+      return new StagedWrite(submitter, limits, encoded, deadline).begin(level, request.level());
+    }
     return level.has(request.level())
         ? submitter.write(encoded, deadline)
         : submitter.writeAfter(() -> level.reach(request.level(), deadline), encoded, deadline);
@@ -289,12 +288,17 @@ public final class GroupWrites {
 
   /** The checks of what this node may write. */
   public ArgumentChecks checks() {
-    return new ArgumentChecks(maxValueBytes);
+    return new ArgumentChecks(limits.valueBytes());
+  }
+
+  /** The checks of what a lease may write: its batches are never staged. */
+  ArgumentChecks leaseChecks() {
+    return new ArgumentChecks(limits.entryValueBytes());
   }
 
   /** The longest value that is written as one. */
   int maxValueBytes() {
-    return maxValueBytes;
+    return limits.valueBytes();
   }
 
   /*
@@ -306,6 +310,6 @@ public final class GroupWrites {
   }
 
   Duration uploadTimeToLive() {
-    return uploadTimeToLive;
+    return limits.uploadTimeToLive();
   }
 }

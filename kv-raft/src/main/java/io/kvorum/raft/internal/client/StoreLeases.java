@@ -89,7 +89,7 @@ public final class StoreLeases implements LeaseLog {
   public void checkCall(String call, byte[] key, byte[] value) {
     RunningBody.refuseWrite(store, call);
     ArgumentChecks.writeKey(key);
-    groups.apply(routes.apply(KeyRange.only(key)).get(0)).checks().value(value);
+    groups.apply(routes.apply(KeyRange.only(key)).get(0)).leaseChecks().value(value);
   }
 
   @Override

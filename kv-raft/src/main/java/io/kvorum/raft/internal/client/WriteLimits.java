@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
+import io.kvorum.api.StoreOptions;
 import java.time.Duration;
 
 /**
@@ -8,6 +9,8 @@ import java.time.Duration;
  *
  * @param requests in flight
  * @param bytes in flight
+ * @param commandBytes the longest command of one log entry
+ * @param valueBytes the longest value
  */
 public record WriteLimits(
     int requests,
@@ -15,4 +18,18 @@ public record WriteLimits(
     int commandBytes,
     int valueBytes,
     Duration sessionTimeToLive,
-    Duration uploadTimeToLive) {}
+    Duration uploadTimeToLive) {
+
+  /** A command may be longer than its longest value by so much. */
+  public static final int COMMAND_SLACK_BYTES = 1024 * 1024;
+
+  /** The longest value that needs no {@link StagedWrite}. */
+  int entryValueBytes() {
+    return Math.min(valueBytes, commandBytes - COMMAND_SLACK_BYTES);
+  }
+
+  /** The longest write, staged or not. It is the same in every group. */
+  int writeBytes() {
+    return Math.max(valueBytes, StoreOptions.DEFAULT_MAX_VALUE_BYTES) + COMMAND_SLACK_BYTES;
+  }
+}

@@ -8,6 +8,8 @@ import io.kvorum.raft.observe.NodeListener;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -30,6 +32,7 @@ public final class Callbacks implements AutoCloseable {
   private final Supplier<Optional<Throwable>> failure;
   private final Thread thread;
   private volatile Supplier<? extends Map<String, Throwable>> groups = Map::of;
+  private volatile Supplier<? extends Map<String, String>> groupLeaders = Map::of;
 
   // Guarded by this.
   private boolean woken;
@@ -39,6 +42,7 @@ public final class Callbacks implements AutoCloseable {
   private Optional<String> toldLeader = Optional.empty();
   private boolean toldLow;
   private final Map<String, Throwable> toldGroups = new HashMap<>();
+  private Map<String, String> toldLeaders = Map.of();
 
   /**
    * @param node as it stands in the log
@@ -60,6 +64,11 @@ public final class Callbacks implements AutoCloseable {
   /** Looks after further groups of the node, too: this tells which have failed, and why. */
   public void watchOver(Supplier<? extends Map<String, Throwable>> failures) {
     groups = failures;
+  }
+
+  /** Tells the leaders of further groups, too: this names each one that is known, by group. */
+  public void watchLeaders(Supplier<? extends Map<String, String>> leaders) {
+    groupLeaders = leaders;
   }
 
   /** Begins; once. */
@@ -97,6 +106,7 @@ public final class Callbacks implements AutoCloseable {
       tellLeader(leader.get());
       reserve.look();
       tellDisk(reserve.isLow());
+      tellGroupLeaders(groupLeaders.get());
       tellGroups(groups.get());
       awaitNext();
     }
@@ -111,6 +121,18 @@ public final class Callbacks implements AutoCloseable {
       toldLeader = now;
       tell(() -> listener.leaderChanged(now));
     }
+  }
+
+  private void tellGroupLeaders(Map<String, String> now) {
+    Set<String> names = new TreeSet<>(toldLeaders.keySet());
+    names.addAll(now.keySet());
+    for (String name : names) {
+      Optional<String> leads = Optional.ofNullable(now.get(name));
+      if (!leads.equals(Optional.ofNullable(toldLeaders.get(name))) && !isClosed()) {
+        tell(() -> listener.groupLeaderChanged(name, leads));
+      }
+    }
+    toldLeaders = now;
   }
 
   private void tellDisk(boolean isLow) {

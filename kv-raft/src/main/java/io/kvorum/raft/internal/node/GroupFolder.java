@@ -21,14 +21,17 @@ import java.util.TreeSet;
  * It looks like a data directory of its own, without a node-local store. The file {@code GROUP}
  * says that the group starts with the node, and with which members it was made: {@code
  * n1=host:port,n2=host:port,...}. In its place stands {@code join} if the node has joined the group
- * later. The file {@code REMOVED} stays behind when the node deletes what it holds of the group, as
- * other nodes may still hold some. It is empty, or says {@code deleting} until all is gone.
+ * later, or has recovered it. The empty file {@code RECOVERED} says that the group began anew with
+ * this node alone. The file {@code REMOVED} stays behind when the node deletes what it holds of the
+ * group, as other nodes may still hold some. It is empty, or says {@code deleting} until all is
+ * gone.
  */
 public record GroupFolder(String name, Path path) {
 
   static final String FILE = "GROUP";
   static final String REMOVED = "REMOVED";
 
+  private static final String RECOVERED = "RECOVERED";
   private static final String JOIN = "join";
   private static final String DELETING = "deleting";
 
@@ -39,7 +42,8 @@ public record GroupFolder(String name, Path path) {
     return of(node.root(), name);
   }
 
-  static GroupFolder of(Path node, String name) {
+  /** The same in the data directory with this path. */
+  public static GroupFolder of(Path node, String name) {
     return new GroupFolder(name, node.resolve(GROUPS).resolve(name));
   }
 
@@ -100,6 +104,18 @@ public record GroupFolder(String name, Path path) {
   public void begin(String members) throws IOException {
     DurableFiles.create(path);
     DurableFiles.replace(path.resolve(FILE), members.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** From now on the group starts with the node, as after a recovery; durable on return. */
+  public void beginRecovered() throws IOException {
+    DurableFiles.replace(path.resolve(RECOVERED), new byte[0]);
+    beginToJoin(); // the members that the group was made with count no more
+  }
+
+  /** Whether the replica has founded the group anew, whichever members have joined since. */
+  public boolean isRecovered() throws IOException {
+    return Files.exists(path.resolve(RECOVERED))
+        && !(Files.exists(note()) && Files.readString(note()).equals(DELETING));
   }
 
   /** From now on it does not; its data stay. Durable on return. */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * All in which the groups of a node differ, beside their directories and members.
  *
  * @param name null for the first group, which messages reach without naming it
- * @param entryValueBytes the longest value that one log entry can carry
+ * @param entryValueBytes the longest value that one log entry can carry; a longer write is staged
  * @param preallocatedBytes the step by which a file of the log grows
  * @param hasLocalStore whether the node-local store is in its directory
  * @param wayBack tells the owner how a replica that was removed comes back

@@ -10,6 +10,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -51,6 +52,32 @@ public final class HistoryFork {
    */
   static void begin(CheckpointableStore store, Path root, String cluster, long momentTs)
       throws IOException {
+    List<Request> ends = new ArrayList<>();
+    StateReads.prepared(store).forEach(id -> ends.add(new Request.Abort(id)));
+    StateReads.unsettled(store, Integer.MAX_VALUE).forEach(id -> ends.add(new Request.Settled(id)));
+    fork(store, momentTs, ends);
+    beginLog(store, root, cluster);
+  }
+
+  /**
+   * The same for a group whose cluster goes on. Its transactions over several groups stay as they
+   * are, and end as their coordinators decide.
+   */
+  public static void beginInCluster(CheckpointableStore store, Path root, String cluster)
+      throws IOException {
+    fork(store, store.lastCommitTs(), List.of());
+    beginLog(store, root, cluster);
+  }
+
+  /** Commits prepared transactions, on a store that gets a new history next. */
+  public static void commit(CheckpointableStore store, List<TransactionId> prepared) {
+    append(
+        store,
+        store.appliedPosition().term(),
+        prepared.stream().map(id -> List.<Request>of(new Request.Commit(id))).toList());
+  }
+
+  private static void fork(CheckpointableStore store, long momentTs, List<Request> ends) {
     long now = Ticker.SYSTEM.epochMillis();
     Request fork = new Request.BeginHistory(UUID.randomUUID(), LogTime.ofMillis(now));
     List<List<Request>> entries = new ArrayList<>();
@@ -58,12 +85,13 @@ public final class HistoryFork {
         momentTs > store.lastCommitTs()
             ? List.of(new Request.Clock(momentTs), fork)
             : List.of(fork));
-    StateReads.prepared(store).forEach(id -> entries.add(List.of(new Request.Abort(id))));
-    StateReads.unsettled(store, Integer.MAX_VALUE)
-        .forEach(id -> entries.add(List.of(new Request.Settled(id))));
-    LogPosition last = store.appliedPosition();
+    ends.forEach(end -> entries.add(List.of(end)));
     // In the old term the log of the old group may go on in another way.
-    long term = Math.max(last.term() + 1, now);
+    append(store, Math.max(store.appliedPosition().term() + 1, now), entries);
+  }
+
+  private static void append(CheckpointableStore store, long term, List<List<Request>> entries) {
+    LogPosition last = store.appliedPosition();
     try (LogReplay replay = new LogReplay(store, MvccStore.LATEST)) {
       for (List<Request> requests : entries) {
         last = new LogPosition(term, last.index() + 1);
@@ -71,7 +99,6 @@ public final class HistoryFork {
       }
       replay.finish();
     }
-    beginLog(store, root, cluster);
   }
 
   private static void beginLog(CheckpointableStore store, Path root, String cluster)

@@ -10,7 +10,6 @@ import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.submit.DiskReserve;
-import io.kvorum.store.MemoryBudget;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.db.BlockCache;
 import java.time.Duration;
@@ -19,7 +18,7 @@ import java.util.concurrent.ExecutorService;
 /**
  * What all groups of a node share, but for the port.
  *
- * @param cache of the replicated stores
+ * @param cache the memory that the replicated stores share
  * @param privateStore the key space of this replica alone
  * @param scheduler for all that waits
  * @param threads run asynchronous calls, and what users hang on their futures
@@ -103,20 +102,11 @@ public record Host(
    */
   public Host forGroup(NodeSettings ofGroup, Opened opened) {
     DataDirectory itsDirectory = opened.add(DataDirectory.open(ofGroup));
-    long store = MemoryBudget.of(ofGroup.storeOptions());
-    NodeMemory share =
-        new NodeMemory(
-            memory.inFlight(),
-            memory.logBuffer(),
-            memory.appendBuffers(),
-            memory.segmentCache(),
-            memory.local(),
-            store);
     return new Host(
         ofGroup,
-        share,
+        memory,
         itsDirectory,
-        cache,
+        cache.lean(),
         privateStore,
         opened.add(scheduler.share()),
         threads,

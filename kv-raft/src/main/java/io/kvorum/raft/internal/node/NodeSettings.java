@@ -10,7 +10,6 @@ import io.kvorum.raft.internal.log.BoundedTail;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.raft.observe.NodeListener;
-import io.kvorum.store.MemoryBudget;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,7 +85,7 @@ public record NodeSettings(
   private static final long TAIL_ROOM_BYTES = 256L * 1024 * 1024;
 
   /** A command may be longer than its longest value by so much. */
-  public static final int COMMAND_SLACK_BYTES = 1024 * 1024;
+  public static final int COMMAND_SLACK_BYTES = WriteLimits.COMMAND_SLACK_BYTES;
 
   private static final int ENTRY_SLACK_BYTES = 64 * 1024;
 
@@ -153,7 +152,7 @@ public record NodeSettings(
   }
 
   /** The name of the cluster as which a further group of a node appears. */
-  static String clusterOf(String node, String group) {
+  public static String clusterOf(String node, String group) {
     return node + "/" + group;
   }
 
@@ -200,10 +199,7 @@ public record NodeSettings(
         self,
         List.copyOf(itsMembers),
         clusterOf(name),
-        storeOptions
-            .withMaxValueBytes(
-                Math.min(storeOptions.maxValueBytes(), GroupProfile.SMALL_ENTRY_VALUE_BYTES))
-            .withMemoryBudget(MemoryBudget.lowestForStore(GroupProfile.SMALL_ENTRY_VALUE_BYTES)),
+        storeOptions,
         requestTimeout,
         electionMin,
         electionMax,

@@ -314,11 +314,22 @@ public final class ReplicaIdentity implements Memory {
 
   /** From now on it is the only member of this cluster, and does not start until the end. */
   public void beginRecovery(String cluster) {
+    beginRecovery(cluster, replica());
+  }
+
+  /** The same for the node with this id, which may have copied the directory from another one. */
+  public void beginRecovery(String cluster, String replica) {
+    properties.setProperty(REPLICA, replica);
     properties.setProperty(RECOVERS, recovers());
     properties.setProperty(CLUSTER, cluster);
     properties.setProperty(MEMBERS, replica());
     List.of(BEGAN_WITH, HISTORY, CALLED_BY, FENCED_BY).forEach(properties::remove);
     store();
+  }
+
+  /** Whether a recovery has begun and not ended. */
+  public boolean isRecovering() {
+    return properties.containsKey(RECOVERS);
   }
 
   /** From now on it may start. */

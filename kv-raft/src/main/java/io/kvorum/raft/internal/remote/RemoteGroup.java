@@ -124,8 +124,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             submitter,
             level,
             () -> Math.max(LogTime.ofMillis(millis()), members.reached()),
-            limits.valueBytes(),
-            limits.uploadTimeToLive(),
+            limits,
             serving,
             new BlobReplicator(
                 context.id(),

@@ -135,6 +135,7 @@ public final class Replica {
   private final Health health;
   private final Statistics statistics;
   private final @Nullable Callbacks callbacks;
+  private volatile Runnable wakeFirst = () -> {};
 
   /** Gives a group its place at the port of the node. */
   public interface Seating {
@@ -358,8 +359,7 @@ public final class Replica {
         submitter,
         level,
         () -> Math.max(LogTime.ofMillis(state.clock().millis()), state.applied().lastCommitTs()),
-        host.settings().storeOptions().maxValueBytes(),
-        host.settings().uploadTimeToLive(),
+        host.settings().writeLimits(),
         state.serving(),
         new BlobReplicator(host.id(), host.blobs(), server::voters, this::ask, links::unreachable));
   }
@@ -439,14 +439,23 @@ public final class Replica {
     return submitter.submit(Commands.of(raise), Deadline.after(LEVEL_TIMEOUT));
   }
 
-  /** Has the listener hear of further groups of the node that have failed, by name. */
-  public void watchOver(Supplier<? extends Map<String, Throwable>> failures) {
+  /** Has the listener hear of the failures and leaders of the node's further groups, by name. */
+  public void watchOver(
+      Supplier<? extends Map<String, Throwable>> failures,
+      Supplier<? extends Map<String, String>> leaders) {
     if (callbacks != null) {
       callbacks.watchOver(failures);
+      callbacks.watchLeaders(leaders);
     }
   }
 
+  /** Has a new leader or a failure of this further group wake the listener of the first one. */
+  public void reportTo(Replica first) {
+    wakeFirst = first::wakeListener;
+  }
+
   private void wakeListener() {
+    wakeFirst.run();
     if (callbacks != null) {
       callbacks.wake();
     }

@@ -107,10 +107,37 @@ public final class Submitter {
    */
   public PendingWrite writeAfter(
       Supplier<CompletableFuture<Void>> condition, ByteString request, Deadline deadline) {
-    delayed.enter(request.size());
-    return new DelayedWrite(
-        condition.get().whenComplete((nothing, error) -> delayed.leave(request.size())),
-        () -> write(request, deadline));
+    return writeAfter(
+        request.size(), () -> condition.get().thenApply(nothing -> request), deadline);
+  }
+
+  /**
+   * The same for a request that is known only then.
+   *
+   * @param heldBytes of memory that the write takes while it waits
+   */
+  public PendingWrite writeAfter(
+      long heldBytes, Supplier<CompletableFuture<ByteString>> request, Deadline deadline) {
+    delayed.enter(heldBytes);
+    CompletableFuture<ByteString> known =
+        request.get().whenComplete((bytes, error) -> delayed.leave(heldBytes));
+    return new DelayedWrite(known.thenAccept(bytes -> {}), () -> write(known.join(), deadline));
+  }
+
+  /**
+   * Checks the length of a command.
+   *
+   * @throws InvalidArgumentException if it is too long
+   */
+  public static void checkLength(int commandBytes, int maxCommandBytes) {
+    if (commandBytes > maxCommandBytes) {
+      throw new InvalidArgumentException(
+          "the write is "
+              + commandBytes
+              + " bytes long as a log entry, allowed are "
+              + maxCommandBytes
+              + "; split it, or raise maxValueBytes on every replica");
+    }
   }
 
   /**
@@ -160,14 +187,7 @@ public final class Submitter {
 
   private Submission admit(
       Submission.Kind kind, ByteString content, int commandBytes, Deadline deadline) {
-    if (commandBytes > maxCommandBytes) {
-      throw new InvalidArgumentException(
-          "the write is "
-              + commandBytes
-              + " bytes long as a log entry, allowed are "
-              + maxCommandBytes
-              + "; split it, or raise maxValueBytes on every replica");
-    }
+    checkLength(commandBytes, maxCommandBytes);
     Supplier<KvException> reason = stopped;
     if (reason != null) {
       throw reason.get();

@@ -211,15 +211,10 @@ public final class RemoteCluster implements AutoCloseable {
     return catalog.client(sharded, timeout);
   }
 
-  /**
-   * The longest value that is written as one.
-   *
-   * @param isFirst whether it goes to the first group
-   */
-  public int maxValueBytes(boolean isFirst) {
+  /** The longest value that is written as one. */
+  public int maxValueBytes() {
     String told = status.get("max_value_bytes"); // which release 0.2 does not tell
-    int ofNode = told == null ? NodeSettings.MAX_VALUE_BYTES : Integer.parseInt(told);
-    return isFirst ? ofNode : Math.min(ofNode, GroupProfile.SMALL_ENTRY_VALUE_BYTES);
+    return told == null ? NodeSettings.MAX_VALUE_BYTES : Integer.parseInt(told);
   }
 
   private SingleGroup router(RemoteGroup remote, @Nullable String name) {
@@ -250,9 +245,11 @@ public final class RemoteCluster implements AutoCloseable {
     if (closed) {
       throw new UnavailableException("the client is closed", null);
     }
-    int value = maxValueBytes(address == null);
+    int value = maxValueBytes();
     int command =
-        (address == null ? Math.max(value, StoreOptions.DEFAULT_MAX_VALUE_BYTES) : value)
+        (address == null
+                ? Math.max(value, StoreOptions.DEFAULT_MAX_VALUE_BYTES)
+                : GroupProfile.SMALL_ENTRY_VALUE_BYTES)
             + NodeSettings.COMMAND_SLACK_BYTES;
     return new RemoteGroup(
         context,

@@ -5,15 +5,23 @@ import io.kvorum.api.StoreOptions;
 import org.rocksdb.LRUCache;
 
 /**
- * A cache of blocks that several stores share: who is read gets the room. Their memtables are
- * charged to it. Closed after all of them.
+ * One memory budget that several stores share by need: a store that is read gets the room for
+ * blocks, and one that is written gets the room for memtables, see {@link SharedMemtables}. The
+ * memtables are charged to the cache. Closed after all of the stores.
  */
 public final class BlockCache implements AutoCloseable {
 
+  private final StoreMemory memory;
   private final LRUCache cache;
+  private final SharedMemtables memtables;
+  private final boolean isLean;
 
-  private BlockCache(StoreMemory memory) {
-    cache = of(memory);
+  private BlockCache(
+      StoreMemory memory, LRUCache cache, SharedMemtables memtables, boolean isLean) {
+    this.memory = memory;
+    this.cache = cache;
+    this.memtables = memtables;
+    this.isLean = isLean;
   }
 
   static LRUCache of(StoreMemory memory) {
@@ -24,11 +32,32 @@ public final class BlockCache implements AutoCloseable {
   /** As large as that of one store with these options. */
   public static BlockCache of(StoreOptions options) {
     RocksLibrary.load();
-    return new BlockCache(StoreMemory.of(options));
+    StoreMemory memory = StoreMemory.of(options);
+    return new BlockCache(memory, of(memory), new SharedMemtables(memory.memtables()), false);
+  }
+
+  /**
+   * The same budget for a store that is one of many, and takes little memory and disk ahead of its
+   * need. The result is not closed by itself.
+   */
+  public BlockCache lean() {
+    return new BlockCache(memory.lean(), cache, memtables, true);
+  }
+
+  StoreMemory memory() {
+    return memory;
   }
 
   LRUCache cache() {
     return cache;
+  }
+
+  SharedMemtables memtables() {
+    return memtables;
+  }
+
+  boolean isLean() {
+    return isLean;
   }
 
   @Override

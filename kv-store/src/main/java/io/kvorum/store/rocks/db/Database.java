@@ -46,6 +46,7 @@ public final class Database implements RecordReader, AutoCloseable {
   private final WriteOptions raft;
   private final WriteOptions repeatable;
   private final NativeHandle handle;
+  private final SharedMemtables.@Nullable Share share;
   private final AtomicLong writeSteps = new AtomicLong();
   private final AtomicLong writtenBytes = new AtomicLong();
 
@@ -58,7 +59,8 @@ public final class Database implements RecordReader, AutoCloseable {
       DatabaseOptions options,
       NativeStack natives,
       RocksDB db,
-      Durability durability) {
+      Durability durability,
+      @Nullable BlockCache cache) {
     this.failStop = failStop;
     this.options = options;
     this.natives = natives;
@@ -73,6 +75,7 @@ public final class Database implements RecordReader, AutoCloseable {
                 .setSync(durability.fsmSyncMode() == SyncMode.SYNC)
                 .setDisableWAL(!logged));
     this.repeatable = natives.own(new WriteOptions().setDisableWAL(!logged));
+    this.share = cache == null ? null : cache.memtables().join(new Memtable());
     this.handle = NativeHandle.opened("database");
     BackgroundWork.opened(db);
   }
@@ -114,7 +117,7 @@ public final class Database implements RecordReader, AutoCloseable {
           List.of(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, made.family()));
       RocksDB db =
           natives.own(RocksDB.open(dbOptions, NativePath.of(dir), families, new ArrayList<>()));
-      return new Database(failStop, made, natives, db, durability);
+      return new Database(failStop, made, natives, db, durability, cache);
     } catch (RocksDBException | RuntimeException e) {
       natives.close();
       made.close();
@@ -189,12 +192,25 @@ public final class Database implements RecordReader, AutoCloseable {
     writtenBytes.addAndGet(batch.getDataSize());
     writeSteps.incrementAndGet();
     try {
+      makeRoom(batch);
       db.write(options, batch);
     } catch (RocksDBException e) {
       throw failStop.fail("writing", e);
     } finally {
       writeSteps.incrementAndGet();
     }
+  }
+
+  /* Before a write, not after it: a failure then leaves nothing written that its caller denies. */
+  private void makeRoom(WriteBatch batch) {
+    if (share != null) {
+      share.beforeWrite(batch.getDataSize());
+    }
+  }
+
+  /** How this database spends its budget. */
+  public StoreMemory memory() {
+    return options.memory();
   }
 
   /** Rises when a write begins and when it ends. May be asked of a closed database. */
@@ -345,6 +361,9 @@ public final class Database implements RecordReader, AutoCloseable {
   @Override
   public void close() {
     closing();
+    if (share != null) {
+      share.leave();
+    }
     natives.close();
     options.close();
     handle.closed();
@@ -355,6 +374,19 @@ public final class Database implements RecordReader, AutoCloseable {
     try (Options options = DatabaseOptions.readOnly();
         RocksDB db = RocksDB.openReadOnly(options, NativePath.of(dir))) {
       return db.get(key);
+    }
+  }
+
+  private final class Memtable implements SharedMemtables.Memtable {
+    @Override
+    public long bytes() {
+      return property("rocksdb.cur-size-active-mem-table");
+    }
+
+    @Override
+    public void flush() {
+      failStop.check(); // a store that has failed writes nothing more
+      Database.this.flush();
     }
   }
 }

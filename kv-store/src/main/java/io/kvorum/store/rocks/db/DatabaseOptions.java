@@ -32,12 +32,17 @@ public final class DatabaseOptions implements AutoCloseable {
    */
   private static final double MEMTABLE_BLOOM_RATIO = 0.02;
 
+  /** In a lean store: the filter of a memtable, and the step by which a memtable grows. */
+  private static final long LEAN_BYTES = 128 * 1024;
+
   private final NativeStack natives;
+  private final StoreMemory memory;
   private final DBOptions database;
   private final ColumnFamilyOptions family;
 
   private DatabaseOptions(NativeStack natives, StoreMemory memory, @Nullable BlockCache shared) {
     this.natives = natives;
+    this.memory = memory;
     LRUCache cache = shared == null ? natives.own(BlockCache.of(memory)) : shared.cache();
     this.database =
         natives
@@ -73,6 +78,14 @@ public final class DatabaseOptions implements AutoCloseable {
             .setMemtableWholeKeyFiltering(true)
             .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
             .setCompressionType(CompressionType.LZ4_COMPRESSION);
+    if (shared != null && shared.isLean()) {
+      // All three would grow with the largest memtable, though most of these stores are idle.
+      database.setAllowFAllocate(false);
+      family
+          .setArenaBlockSize(LEAN_BYTES)
+          .setMemtablePrefixBloomSizeRatio(
+              Math.min(MEMTABLE_BLOOM_RATIO, (double) LEAN_BYTES / memory.oneMemtable()));
+    }
   }
 
   /** For a store with these options. */
@@ -85,11 +98,16 @@ public final class DatabaseOptions implements AutoCloseable {
     RocksLibrary.load();
     NativeStack natives = new NativeStack();
     try {
-      return new DatabaseOptions(natives, StoreMemory.of(options), shared);
+      return new DatabaseOptions(
+          natives, shared == null ? StoreMemory.of(options) : shared.memory(), shared);
     } catch (RuntimeException e) {
       natives.close();
       throw e;
     }
+  }
+
+  StoreMemory memory() {
+    return memory;
   }
 
   /** Owned by this. */

@@ -36,6 +36,7 @@ public record StoreMemory(long blocks, long memtables, long newest) {
   private static final int MOST_SHARD_BITS = 6; // RocksDB's own choice for a large cache
   private static final long HIGHEST_MEMTABLES = 128L << 20;
   private static final long HIGHEST_NEWEST = 32L << 20;
+  private static final long LEAN_NEWEST = 704L << 10;
 
   /**
    * Divides what the options grant.
@@ -52,6 +53,11 @@ public record StoreMemory(long blocks, long memtables, long newest) {
     long beside = budget - memtables - MEMTABLES * (long) longestValue;
     long newest = Math.min(Math.min(budget / 16, heap / 32), Math.min(HIGHEST_NEWEST, beside));
     return new StoreMemory(budget - memtables - newest, memtables, newest);
+  }
+
+  /** The same for one store of many: the newest versions are not shared, so each keeps few. */
+  StoreMemory lean() {
+    return new StoreMemory(blocks, memtables, Math.min(newest, LEAN_NEWEST));
   }
 
   long blockCache() {

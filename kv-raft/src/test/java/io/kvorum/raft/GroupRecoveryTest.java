@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import static io.kvorum.raft.ThreeNodes.PATIENCE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Further groups after a recovery: of one of them, or of the whole node. */
+@Timeout(240)
+@Tag("slow")
+class GroupRecoveryTest {
+
+  private static final Routes ROUTES = Routes.all("a").from(bytes("m"), "b");
+  private static final byte[] IN_A = bytes("a");
+  private static final byte[] IN_B = bytes("z");
+
+  @TempDir Path folder;
+
+  @Test
+  void aGroupThatHasLostItsMajorityServesTheShardedStoreAgain() throws IOException {
+    try (ThreeNodes nodes = new ThreeNodes(folder)) {
+      KvNode n1 = nodes.start(1, 3);
+      KvNode n2 = nodes.start(2, 3);
+      KvNode n3 = nodes.start(3, 3); // goes on all the time, without a replica of b
+      for (KvNode node : List.of(n1, n2)) {
+        KvGroup unused = node.groups().add("b", nodes.members(2));
+      }
+      String unusedLeader = n3.groups().add("a", "n3=" + nodes.address(3)).awaitLeader(PATIENCE);
+      unusedLeader = n1.groups().get("b").awaitLeader(PATIENCE);
+      n1.groups().route(ROUTES);
+      ReplicatedKv kv = n3.groups().sharded();
+      writeBoth(kv, "before");
+      assertThat(n1.groups().sharded().get(IN_B)).isEqualTo(bytes("before"));
+      await().atMost(PATIENCE).until(() -> n1.ready().isYes());
+      n2.close();
+      n1.close();
+      DurableFiles.deleteTree(nodes.dir(2).resolve("groups/b"));
+
+      assertThatThrownBy(() -> Recovery.open(nodes.dir(2), "b"))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("holds no replica of group b");
+      try (Recovery recovery = Recovery.open(nodes.dir(1), "b")) {
+        assertThat(recovery.members()).containsOnlyKeys("n1", "n2");
+        assertThatThrownBy(() -> recovery.begin("other", nodes.address(1)))
+            .isInstanceOf(InvalidArgumentException.class);
+        recovery.begin();
+      }
+
+      KvNode again = nodes.start(1, 3);
+      assertThat(kv.get(IN_B)).isEqualTo(bytes("before"));
+      writeBoth(kv, "after");
+      KvGroup joined = nodes.start(2, 3).groups().join("b");
+      await().atMost(PATIENCE).until(() -> joined.ready().isYes());
+      again.close();
+      // The call that a service repeats at each start.
+      KvGroup restarted = nodes.start(1, 3).groups().add("b", nodes.members(2));
+      assertThat(restarted.kv().get(IN_B)).isEqualTo(bytes("after"));
+      assertThat(restarted.members()).containsOnlyKeys("n1", "n2");
+    }
+  }
+
+  /** The routes come last: without them nothing ends the transaction before the recovery. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aTransactionThatItsCoordinatorHasCommittedIsCompleted(boolean wholeNode) throws IOException {
+    try (ThreeNodes nodes = new ThreeNodes(folder)) {
+      KvNode node = nodes.found();
+      Replica a = node.groups().add("a", nodes.members(1)).replica();
+      Replica b = node.groups().add("b", nodes.members(1)).replica();
+      await().atMost(PATIENCE).until(() -> node.ready().isYes());
+      TransactionId id = TransactionId.decidedBy(a.server().group().getMostSignificantBits());
+      prepare(b, id, IN_B);
+      prepare(a, id, IN_A);
+      assertThat(carryOut(a, new Request.Commit(id))).isInstanceOf(Outcome.Committed.class);
+      node.close();
+
+      try (Recovery recovery =
+          wholeNode ? Recovery.open(nodes.dir(1)) : Recovery.open(nodes.dir(1), "b")) {
+        if (wholeNode) {
+          assertThat(recovery.groups()).containsOnlyKeys("a", "b");
+          recovery.begin("second", nodes.address(1));
+        } else {
+          recovery.begin();
+        }
+      }
+
+      KvGroups groups =
+          nodes.start(nodes.described(1).cluster(wholeNode ? "second" : "kvorum")).groups();
+      groups
+          .all()
+          .values()
+          .forEach(group -> assertThat(group.awaitLeader(PATIENCE)).isEqualTo("n1"));
+      groups.route(ROUTES);
+      assertThat(groups.sharded().get(IN_A)).isEqualTo(IN_A);
+      assertThat(groups.sharded().get(IN_B)).isEqualTo(IN_B);
+      writeBoth(groups.sharded(), "after");
+    }
+  }
+
+  private static void writeBoth(ReplicatedKv kv, String value) {
+    kv.write(List.of(Mutation.put(IN_A, bytes(value)), Mutation.put(IN_B, bytes(value))));
+  }
+
+  private static void prepare(Replica group, TransactionId id, byte[] key) {
+    long before = (System.currentTimeMillis() - 1000) << 16;
+    TransactionRequest write =
+        new TransactionRequest(before, List.of(Mutation.put(key, key)), List.of(), List.of());
+    assertThat(carryOut(group, new Request.Prepare(id, write, 0)))
+        .isInstanceOf(Outcome.Prepared.class);
+  }
+
+  private static Outcome carryOut(Replica group, Request request) {
+    return group
+        .writes()
+        .carryOut(request, Deadline.after(PATIENCE))
+        .reply()
+        .join()
+        .outcomes()
+        .get(0);
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}
