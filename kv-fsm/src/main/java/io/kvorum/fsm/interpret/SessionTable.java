@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.fsm.interpret;
 
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.wire.SessionState;
 import java.util.HashMap;
@@ -46,6 +47,24 @@ final class SessionTable {
     known.remove(session);
     changed.remove(session);
     batch.deleteRecord(RecordKeys.session(session));
+  }
+
+  /**
+   * The session that expires first, of equal ones the oldest. Reads them all; there must be one.
+   */
+  long nextToExpire() {
+    write();
+    long first = 0;
+    long firstExpiry = Long.MAX_VALUE;
+    for (KeyValue record :
+        batch.scanRecords(RecordKeys.all(RecordKeys.SESSION), InterpreterLimits.SESSIONS)) {
+      long expiry = SessionState.decode(record.value()).expireAt();
+      if (expiry < firstExpiry) {
+        first = RecordKeys.sessionOf(record.key());
+        firstExpiry = expiry;
+      }
+    }
+    return first;
   }
 
   /** Puts into the batch what has changed since the last time. */

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** Exactly once: what became of the last requests of each session. */
 final class Sessions {
 
+  /** From this feature level on, the sessions of killed clients cannot keep a new one out. */
+  private static final int EVICTION_LEVEL = 3;
+
   private final RaftBatch batch;
   private final Totals totals;
   private final DueRecords due;
@@ -35,8 +38,11 @@ final class Sessions {
         InterpreterLimits.MAX_SESSION_MILLIS,
         "timeToLiveMillis of a session");
     if (totals.sessions() >= InterpreterLimits.SESSIONS) {
-      throw new InvalidArgumentException(
-          totals.sessions() + " sessions are open, the limit; close one, or let one expire");
+      if (FeatureLevel.of(batch) < EVICTION_LEVEL) {
+        throw new InvalidArgumentException(
+            totals.sessions() + " sessions are open, the limit; close one, or let one expire");
+      }
+      remove(table.nextToExpire());
     }
     long expireAt = LogTime.after(now, open.timeToLiveMillis());
     table.put(now, new SessionState(open.timeToLiveMillis(), expireAt, 0, 1));

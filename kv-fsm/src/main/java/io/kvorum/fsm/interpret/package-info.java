@@ -112,7 +112,8 @@
  * {@code Fence} takes the place of a sequence that was not carried out, so that it never will be. A
  * session expires when it gives no sign of life for its time to live; one that was closed, has
  * expired or never was is {@code SessionUnknown}, and so is every request with it from then on:
- * names of sessions are not used again.
+ * names of sessions are not used again. At the limit of sessions a new one is {@code Invalid} below
+ * feature level 3; from that level on it ends the session that would expire first.
  *
  * <p><b>Large values.</b> {@code Upload} keeps chunks of a value aside, in order, where no read
  * shows them: one that is sent again must be what is there, a gap is {@code Invalid}. While {@link
