@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 final class OutcomePromises {
 
   private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(60);
-  private static final Duration TOO_SHORT = Duration.ofMillis(1);
+
   private static final int IN_DOUBT = 5;
 
   private OutcomePromises() {}
@@ -42,9 +42,11 @@ final class OutcomePromises {
     for (int i = 0; found < IN_DOUBT; i++) {
       that(System.nanoTime() - end < 0, "writes of a millisecond all end in time");
       String key = prefix + i;
+      // With one millisecond left a write is not sent to another node, so a client needs two.
+      Duration tooShort = Duration.ofMillis(1 + i / replicas.size() % 2);
       try {
         Commit unused =
-            replicas.get(i % replicas.size()).withTimeout(TOO_SHORT).put(bytes(key), bytes("v"));
+            replicas.get(i % replicas.size()).withTimeout(tooShort).put(bytes(key), bytes("v"));
       } catch (OutcomeUnknownException e) {
         RequestId id = e.requestId().orElseThrow(() -> new AssertionError("it has no name", e));
         equal(id, RequestId.parse(id.toString()), "the id, printed and read");

@@ -85,6 +85,10 @@ class ShardedKvContractTest {
   static Stream<DynamicTest> promises(LocalCluster cluster) {
     List<ReplicatedKv> replicas =
         cluster.running().stream().map(node -> node.groups().sharded()).toList();
+    return promises(replicas);
+  }
+
+  static Stream<DynamicTest> promises(List<ReplicatedKv> replicas) {
     return ReplicatedKvContract.promises().stream()
         .filter(promise -> !OF_ONE_GROUP.contains(promise.words()))
         .map(

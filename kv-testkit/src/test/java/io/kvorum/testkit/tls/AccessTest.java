@@ -9,7 +9,17 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.kvorum.api.Codec;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvMap;
+import io.kvorum.api.KvMirror;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.lock.HeldLock;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.raft.TlsProperties;
 import io.kvorum.raft.internal.member.Identities;
@@ -21,6 +31,7 @@ import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.raft.internal.tool.RemoteCluster;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.tls.TestAuthority.TlsFiles;
+import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,6 +113,43 @@ class AccessTest {
     }
     assertThat(n1.members()).containsOnlyKeys("n1");
     assertThat(folder.resolve("n1/PEERS")).doesNotExist();
+  }
+
+  @Test
+  void aClientHasTheRightsOfItsCertificate() {
+    KvNode n1 = found(tls(1).allowRead(host(2)).allowWrite(host(3)));
+    try (KvorumClient reader = client(2);
+        KvorumClient writer = client(3);
+        KvorumClient stranger = client(4)) {
+      writer.kv().putStream(KEY, new ByteArrayInputStream(new byte[5 << 20]));
+      KvMap<String, String> map = reader.kv().map("m/", Codec.utf8(), Codec.utf8());
+      try (Lease lease = Lease.open(writer.kv(), PATIENCE);
+          HeldLock lock = lease.lock("job", PATIENCE);
+          KvMirror<String, String> mirror = map.mirror(10, PATIENCE)) {
+        mirror.await(writer.kv().guardedBy(lock).put(KEY, KEY).timestamp(), PATIENCE);
+      }
+      assertThat(reader.kv().get(KEY)).isEqualTo(KEY);
+      assertThatThrownBy(() -> reader.kv().delete(KEY))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining(REFUSED);
+      await().atMost(PATIENCE).until(() -> stranger.ready().reason().contains(REFUSED));
+    }
+
+    for (Request own :
+        List.of(
+            new Request.Watermark(1),
+            new Request.Once(1, 1, 0, new Request.Routes(0, KEY)),
+            new Request.RaiseLevel(3),
+            new Request.Received(1, List.of(Mutation.delete(KEY))),
+            new Request.FinishUpload(1, KEY, 1, 1, 0, 0, 0, 1))) {
+      assertThat(ask(3, new PeerRequest.Submit(Commands.of(own), PATIENCE.toMillis())).toString())
+          .contains(REFUSED);
+    }
+    assertThat(n1.kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  private KvorumClient client(int host) {
+    return KvorumClient.builder().seeds(at(1)).tls(tls(host)).requestTimeout(PATIENCE).start();
   }
 
   @Test

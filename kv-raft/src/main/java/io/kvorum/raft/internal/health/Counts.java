@@ -30,7 +30,7 @@ public final class Counts {
     return leaders.sum();
   }
 
-  NodeStatistics.Transactions transactions() {
+  public NodeStatistics.Transactions transactions() {
     return new NodeStatistics.Transactions(conflicts.sum(), retries.sum());
   }
 }

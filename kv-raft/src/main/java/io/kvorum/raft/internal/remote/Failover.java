@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Status;
+import io.kvorum.raft.internal.ratis.Absence;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -19,6 +20,7 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -45,6 +47,7 @@ final class Failover {
   private final Scheduler scheduler;
   private final Serving serving;
   private final AtomicLong reached = new AtomicLong();
+  private final Set<Search> open = ConcurrentHashMap.newKeySet();
 
   /**
    * Of one group.
@@ -61,6 +64,11 @@ final class Failover {
     this.links = links;
     this.scheduler = scheduler;
     this.serving = serving;
+  }
+
+  /** Throws if this process takes no calls any more. */
+  void checkServing() {
+    serving.checkQuietly();
   }
 
   /** The highest timestamp that a member has told. */
@@ -101,8 +109,18 @@ final class Failover {
   CompletableFuture<Answered> ask(LongFunction<CallProto> call, Deadline deadline) {
     serving.check();
     Search search = new Search(call, deadline);
+    open.add(search);
+    CompletableFuture<Answered> unused =
+        search.end.whenComplete((told, error) -> open.remove(search));
     search.next();
     return search.end;
+  }
+
+  /**
+   * Ends the calls under way, once this process takes none any more: their timers may never run.
+   */
+  void close() {
+    open.forEach(search -> search.end.completeExceptionally(serving.refusal()));
   }
 
   /** Makes a call that only this member can answer, once. */
@@ -151,9 +169,10 @@ final class Failover {
         if (member.isPresent()) {
           ask(member.get());
         } else {
-          leaderCache.poll();
           again(
-              troubleCause == null ? "no node is known that has the group" : trouble, troubleCause);
+              new Absence(leaderCache.troubles(), false)
+                  .orElse("no node is known that has the group"),
+              troubleCause);
         }
       } catch (RuntimeException e) {
         end.completeExceptionally(e);

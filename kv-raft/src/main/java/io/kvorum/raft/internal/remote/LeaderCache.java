@@ -3,19 +3,23 @@ package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiFunction;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +28,7 @@ final class LeaderCache {
 
   private static final long ANSWER_MILLIS = 2_000;
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LEADERLESS_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
    * The last answers.
@@ -32,41 +37,56 @@ final class LeaderCache {
    * @param voters as the leader has told them
    */
   private record Known(
-      SortedMap<String, String> members, Set<String> voters, @Nullable String leader, long at) {}
+      SortedMap<String, String> members, Set<String> voters, @Nullable String leader) {}
 
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
+  private final UUID group;
+  private final Function<String, CompletableFuture<PeerAnswer>> askMembers;
   private final Supplier<Set<String>> nodes;
-  private final Scheduler scheduler;
-  private final AtomicBoolean polling = new AtomicBoolean();
-  private final AtomicInteger next = new AtomicInteger();
   private final @Nullable String contact;
+  private final Ticker ticker;
+  private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
+  private final SortedMap<String, String> troubles = new ConcurrentSkipListMap<>();
+  private final AtomicLong polledNanos;
+  private final AtomicInteger next = new AtomicInteger();
   private volatile boolean isContactDoubted;
-  private volatile Known known;
+  private volatile Known known = new Known(new TreeMap<>(), Set.of(), null); // written under this
 
   /**
    * Knows nothing yet.
    *
-   * @param links ask a replica of the group
-   * @param nodes all that may have one
+   * @param group the id of the Raft group; answers for another one do not count
+   * @param askMembers asks a node for the members of the group
+   * @param nodes all that may have a replica
    * @param contact stands in for the leader, unless it has failed later than that one; may be null
    */
   LeaderCache(
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
+      UUID group,
+      Function<String, CompletableFuture<PeerAnswer>> askMembers,
       Supplier<Set<String>> nodes,
       @Nullable String contact,
-      Scheduler scheduler) {
-    this.links = links;
+      Ticker ticker) {
+    this.group = group;
+    this.askMembers = askMembers;
     this.nodes = nodes;
     this.contact = contact;
-    this.scheduler = scheduler;
-    this.known =
-        new Known(new TreeMap<>(), Set.of(), null, scheduler.ticker().nanos() - 2 * FRESH_NANOS);
+    this.ticker = ticker;
+    this.polledNanos = new AtomicLong(ticker.nanos() - 2 * FRESH_NANOS);
   }
 
   /** The contact or the leader, if one is known. */
   Optional<String> leader() {
     String leader = contact == null || isContactDoubted ? fresh().leader() : null;
     return Optional.ofNullable(leader == null ? contact : leader);
+  }
+
+  /** The leader, if it has answered the last question for the members; asks nobody. */
+  Optional<String> answeringLeader() {
+    return Optional.ofNullable(known.leader()).filter(leader -> !troubles.containsKey(leader));
+  }
+
+  /** The nodes whose last answer was missing or of no use, each with the reason. */
+  SortedMap<String, String> troubles() {
+    return new TreeMap<>(troubles);
   }
 
   boolean isContact(String member) {
@@ -85,7 +105,10 @@ final class LeaderCache {
 
   /** Has the nodes asked again, unless that was done a moment ago. */
   void refresh() {
-    if (scheduler.ticker().nanos() - known.at() > FRESH_NANOS) {
+    long now = ticker.nanos();
+    long last = polledNanos.get();
+    if (now - last >= (known.leader() == null ? LEADERLESS_NANOS : FRESH_NANOS)
+        && polledNanos.compareAndSet(last, now)) {
       poll();
     }
   }
@@ -114,46 +137,65 @@ final class LeaderCache {
 
   /** That one has not answered as it should. */
   void doubt(String member) {
-    synchronized (this) {
-      isContactDoubted = isContact(member);
-      if (member.equals(known.leader())) {
-        known = new Known(known.members(), known.voters(), null, known.at());
+    isContactDoubted = isContact(member);
+    depose(member);
+    refresh();
+  }
+
+  private synchronized void depose(String member) {
+    if (member.equals(known.leader())) {
+      known = new Known(known.members(), known.voters(), null);
+    }
+  }
+
+  /* A node has one question at a time, so a silent one holds up no other. */
+  private void poll() {
+    Set<String> all = nodes.get();
+    troubles.keySet().retainAll(all);
+    for (String node : all) {
+      if (unanswered.add(node)) {
+        CompletableFuture<Boolean> unused =
+            CompletableFuture.completedFuture(node)
+                .thenCompose(askMembers)
+                .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                .handle(
+                    (answer, error) -> {
+                      answered(node, answer, error);
+                      return unanswered.remove(node);
+                    });
       }
     }
-    poll();
   }
 
-  /** Asks all nodes; what the leader says of itself counts. */
-  void poll() {
-    if (!polling.compareAndSet(false, true)) {
-      return;
+  private void answered(String node, @Nullable PeerAnswer answer, @Nullable Throwable error) {
+    if (answer instanceof PeerAnswer.Members told && told.group().equals(group)) {
+      troubles.remove(node);
+      learn(told);
+    } else if (error != null && CompletionCause.of(error) instanceof TimeoutException) {
+      troubles.put(node, "no answer"); // a leader may be that busy
+    } else {
+      String why =
+          error != null
+              ? CompletionCause.reason(error).replace(node + " could not be reached: ", "")
+              : answer instanceof PeerAnswer.Refused refused
+                  ? refused.why()
+                  : "it is of another cluster";
+      troubles.put(node, why);
+      depose(node);
     }
-    CompletableFuture<?>[] answers =
-        nodes.get().stream()
-            .map(
-                node ->
-                    links
-                        .apply(node, new PeerRequest.AskMembers())
-                        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-                        .thenAccept(this::learn))
-            .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture<Void> unused =
-        CompletableFuture.allOf(answers).whenComplete((all, silence) -> polling.set(false));
   }
 
-  private synchronized void learn(PeerAnswer answer) {
-    if (!(answer instanceof PeerAnswer.Members told)) {
-      return;
-    }
+  /* The leader's word counts. Another member may be behind: it only shows where to look for one. */
+  private synchronized void learn(PeerAnswer.Members told) {
     SortedMap<String, String> members = new TreeMap<>();
     told.members().forEach((id, member) -> members.put(id, member.address()));
-    boolean leads =
-        Optional.ofNullable(told.members().get(told.self())).map(GroupMember::leads).orElse(false);
-    known =
-        new Known(
-            members,
-            leads ? Set.copyOf(told.addresses().keySet()) : known.voters(),
-            leads ? told.self() : known.leader(),
-            scheduler.ticker().nanos());
+    GroupMember self = told.members().get(told.self());
+    if (self != null && self.leads()) {
+      known = new Known(members, Set.copyOf(told.addresses().keySet()), told.self());
+    } else if (known.leader() == null || told.self().equals(known.leader())) {
+      SortedMap<String, String> all = new TreeMap<>(known.members());
+      all.putAll(members);
+      known = new Known(all, known.voters(), null);
+    }
   }
 }

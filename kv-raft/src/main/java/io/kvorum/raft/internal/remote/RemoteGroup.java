@@ -94,11 +94,31 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
    */
   public RemoteGroup(
       ClientContext context, UUID group, @Nullable UUID address, WriteLimits limits) {
+    this(context, group, address, limits, null);
+  }
+
+  /**
+   * The same for the first group of a client.
+   *
+   * @param cluster checks each node before the node's word on the members counts; null: none does
+   */
+  public RemoteGroup(
+      ClientContext context,
+      UUID group,
+      @Nullable UUID address,
+      WriteLimits limits,
+      @Nullable KnownCluster cluster) {
     this.group = group;
     this.context = context;
     this.scheduler = context.scheduler();
     this.links = context.links().inGroup(address, this::addresses);
-    this.leaderCache = new LeaderCache(links::ask, this::nodes, context.contact(), scheduler);
+    this.leaderCache =
+        new LeaderCache(
+            group,
+            node -> askMembers(node, cluster),
+            this::nodes,
+            context.contact(),
+            scheduler.ticker());
     this.serving = new Serving(context.id(), context.blobs().activity());
     this.members = new Failover(leaderCache, links::ask, scheduler, serving);
     this.store = new RemoteStore(members, READ);
@@ -144,6 +164,15 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     boolean unused = level.has(FeatureLevel.NEWEST); // asks, so that the first write knows it
   }
 
+  private CompletableFuture<PeerAnswer> askMembers(String node, @Nullable KnownCluster cluster) {
+    PeerRequest members = new PeerRequest.AskMembers();
+    return cluster == null
+        ? links.ask(node, members)
+        : cluster
+            .check(() -> links.ask(node, new PeerRequest.Call(RemoteLevel.REPORT)))
+            .thenCompose(accepted -> links.ask(node, members));
+  }
+
   /* Those that may have a replica. */
   private Set<String> nodes() {
     Set<String> nodes = new LinkedHashSet<>(context.nodes().get().keySet());
@@ -162,6 +191,21 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   public Map<String, String> knownMembers() {
     leaderCache.refresh();
     return leaderCache.addresses();
+  }
+
+  /** The leader, if it has answered lately; asks nobody. */
+  public Optional<String> answeringLeader() {
+    return leaderCache.answeringLeader();
+  }
+
+  /** The nodes that could not be used when they were last asked. */
+  public Absence absence() {
+    return new Absence(leaderCache.troubles(), false);
+  }
+
+  /** Has the connections follow members that have moved; to be called every now and then. */
+  public void look() {
+    links.look();
   }
 
   /** The way of writes to the leader. */
@@ -208,7 +252,10 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
     @Override
     public Absence absence() {
-      return new Absence(new TreeMap<>(), false);
+      // Beside a leader, the nodes without a replica of the group explain nothing.
+      return answeringLeader().isPresent()
+          ? new Absence(new TreeMap<>(), false)
+          : RemoteGroup.this.absence();
     }
   }
 
@@ -417,6 +464,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   public void close() {
     if (serving.close()) {
       submitter.stop(serving::refusal);
+      members.close();
       links.close();
     }
   }

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class RemoteLevel implements GroupLevel.Stored {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
-  private static final CallProto REPORT = CallProto.newBuilder().setReport(true).build();
+  static final CallProto REPORT = CallProto.newBuilder().setReport(true).build();
 
   private final Failover members;
   private final AtomicBoolean asking = new AtomicBoolean();
@@ -29,6 +29,7 @@ final class RemoteLevel implements GroupLevel.Stored {
   /* A failure is no matter: the next caller asks again. */
   @Override
   public int known() {
+    members.checkServing(); // ends the writes that wait for a level
     if (known.get() < FeatureLevel.NEWEST && asking.compareAndSet(false, true)) {
       CompletableFuture<Integer> unused =
           CompletableFuture.completedFuture(Deadline.after(TIMEOUT))

@@ -208,7 +208,10 @@ public final class PeerLinks implements AutoCloseable {
                             dialling,
                             longestMessage,
                             timeout.toMillis(),
-                            new PeerRequest.TermProbe(self),
+                            // Under TLS only a member may ask for the term.
+                            self.isEmpty()
+                                ? new PeerRequest.Clock()
+                                : new PeerRequest.TermProbe(self),
                             silenceMillis));
     return link[0];
   }

@@ -120,7 +120,7 @@ record Authorization(Identities members, Identities nodes) {
             || request instanceof Request.Lease
             || request instanceof Request.Upload
             || request instanceof Request.UploadParts
-            || request instanceof Request.FinishUpload
+            || (request instanceof Request.FinishUpload finish && finish.move() == 0)
             || request instanceof Request.AbortUpload);
   }
 }

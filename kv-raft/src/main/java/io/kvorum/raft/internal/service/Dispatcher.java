@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.tls.Right;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -74,7 +75,9 @@ public final class Dispatcher {
     Optional<String> denial = authorization.denial(request, granted);
     if (denial.isPresent()) {
       // A node may be a member in a moment, and tries again. A client's write ends at once.
-      boolean isFinal = request instanceof PeerRequest.Submit submit && submit.mayForward();
+      boolean isClient = sender.may(Right.READ) && !sender.may(Right.JOIN);
+      boolean isFinal =
+          request instanceof PeerRequest.Submit submit && (submit.mayForward() || isClient);
       return CompletableFuture.completedFuture(
           new PeerAnswer.Refused(isFinal ? Refusal.INVALID : Refusal.UNAVAILABLE, denial.get()));
     }

@@ -62,13 +62,9 @@ final class OpenForCallers implements AutoCloseable {
     scheduler.every(Math.min(LOOK_NANOS, idleNanos), this::closeIdle);
   }
 
-  boolean hasRoom() {
-    return items.size() < MOST;
-  }
-
   /** Keeps something open; its number. */
   long add(Supplier<? extends AutoCloseable> opening) {
-    if (!hasRoom()) {
+    if (items.size() >= MOST) {
       throw new OverloadedException(
           "this replica keeps " + MOST + " things open for callers already", RETRY_AFTER);
     }

@@ -6,6 +6,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.RecordCursor;
 import io.kvorum.api.StoreReader;
@@ -220,9 +221,15 @@ public final class ReadCalls implements AutoCloseable {
       pages.leased = read.getMarkLeased() ? new AnnouncedKeys(store, range) : null;
       ResultProto.Builder page =
           pages.next(Math.min(read.getLimit(), PAGE_ENTRIES)).setTimestamp(ts);
-      if (read.getPin() && (read.getLimit() == 0 || (page.getMore() && cursors.hasRoom()))) {
-        page.setHandle(cursors.add(() -> pages));
-        isKept = true;
+      if (read.getPin() && (read.getLimit() == 0 || page.getMore())) {
+        try {
+          page.setHandle(cursors.add(() -> pages));
+          isKept = true;
+        } catch (OverloadedException e) {
+          if (read.getLimit() == 0) {
+            throw e;
+          }
+        }
       }
       return page;
     } finally {

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.submit;
 
 import io.kvorum.api.DiskFullException;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
@@ -214,8 +215,10 @@ final class Submission implements PendingWrite {
 
   private void notNumbered(@Nullable Throwable error) {
     Throwable cause = error == null ? null : CompletionCause.of(error);
-    if (cause instanceof DiskFullException || cause instanceof OverloadedException) {
-      refuse((KvException) cause);
+    if (cause instanceof DiskFullException
+        || cause instanceof OverloadedException
+        || cause instanceof InvalidArgumentException) { // the access rule
+      refuse((RuntimeException) cause);
     } else {
       tryLater(cause == null ? "no session could be opened" : String.valueOf(cause.getMessage()));
     }

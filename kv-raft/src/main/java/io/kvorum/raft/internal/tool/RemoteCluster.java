@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.health.Observation;
 import io.kvorum.raft.internal.node.GroupProfile;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.remote.ClientContext;
+import io.kvorum.raft.internal.remote.KnownCluster;
 import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.remote.TlsHint;
@@ -22,29 +23,30 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.shard.ShardRouter;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.raft.internal.watch.Subscriptions;
+import io.kvorum.raft.observe.HealthAnswer;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The data of a running cluster, through the one client. It needs no store, no directory and no
- * native library. The first of the given nodes that answers is asked for everything as long as it
- * can, so one forwarded port is enough. Thread-safe.
+ * native library. Thread-safe.
  */
 public final class RemoteCluster implements AutoCloseable {
 
@@ -52,31 +54,54 @@ public final class RemoteCluster implements AutoCloseable {
   private static final int REQUESTS_IN_FLIGHT = 4_096;
   private static final long BYTES_IN_FLIGHT = 512L << 20;
   private static final int BLOBS_IN_MEMORY = 4;
-  private static final Duration SESSION =
-      Duration.ofMinutes(2); // that of a killed process ends soon
-  private static final Duration UPLOAD = Duration.ofMinutes(10);
   private static final long CALLBACK_SECONDS = 10;
 
-  private final String id = "client-" + Long.toHexString(ThreadLocalRandom.current().nextLong());
-  private final Duration timeout;
-  private final Map<String, String> seeds = new LinkedHashMap<>();
-  private final Scheduler scheduler = new Scheduler(id);
-  private final PeerLinks links;
-  private final Map<String, String> status;
-  private final String contact;
+  /** What a killed client has open ends after this time. */
+  private static final Duration TIME_TO_LIVE = Duration.ofMinutes(2);
+
+  /** A command may read its stream from a slow pipe. */
+  private static final Duration UPLOAD_OF_COMMAND = Duration.ofMinutes(10);
+
+  /** Longer than every backoff, so that each call that waits for a retry learns of the close. */
+  private static final long LAST_RETRIES_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /**
+   * The node that a command talks to.
+   *
+   * @param askedNanos when it was asked for the report
+   */
+  private record Contact(String address, Map<String, String> report, long askedNanos) {}
+
+  /** The settings, with the connections and the timer that may be in use already. */
+  private record Start(
+      String id,
+      ClientSettings settings,
+      Scheduler scheduler,
+      PeerLinks links,
+      @Nullable Contact contact) {}
+
+  private final String id;
+  private final ClientSettings settings;
   private final String cluster;
-  private final long clockAheadMillis;
+  private final Scheduler scheduler;
+  private final PeerLinks links;
+  private final @Nullable String contact;
+  private final KnownCluster known;
   private final ClientContext context;
   private final Observation observation = new Observation();
 
-  // guarded by this
-  private final Map<String, RemoteGroup> further = new HashMap<>();
-  private @Nullable ShardRouter sharded;
-  private boolean closed;
+  // written under this
+  private final Map<String, RemoteGroup> further = new ConcurrentHashMap<>();
   private volatile @Nullable RemoteGroup first;
+  private volatile @Nullable ShardRouter sharded;
+  private volatile boolean closed;
+
+  // guarded by this
+  private final Map<RemoteGroup, SingleGroup> routers = new HashMap<>();
 
   /**
-   * Connects to the first of these nodes that answers.
+   * For a command: connects to the first of these nodes that answers, whatever its cluster. That
+   * node is asked for everything as long as it can, so one forwarded port is enough.
    *
    * @param timeout of each call
    * @param marksLeased as in {@link ClientContext}
@@ -84,28 +109,31 @@ public final class RemoteCluster implements AutoCloseable {
    */
   public RemoteCluster(
       List<String> addresses, Dialling dialling, Duration timeout, boolean marksLeased) {
-    Deadline.checkTimeout(timeout, "timeout");
-    addresses.forEach(address -> seeds.put(address.strip(), address.strip()));
-    seeds.keySet().forEach(HostNames::check);
-    this.timeout = timeout;
-    this.links = PeerLinks.ofClient(Map::of, dialling, LONGEST_ANSWER_BYTES, RemoteReplica.TIMEOUT);
-    scheduler.every(Keepalive.PERIOD_NANOS, links::look);
-    Map.Entry<String, Map<String, String>> reached;
-    try {
-      reached = reach(dialling);
-    } catch (RuntimeException | Error e) {
-      links.close();
-      scheduler.close();
-      throw e;
+    this(
+        reach(addresses.stream().map(String::strip).distinct().toList(), dialling, timeout),
+        marksLeased);
+  }
+
+  /** For a service: connects in the background, and talks to the leaders. */
+  public static RemoteCluster start(ClientSettings settings) {
+    RemoteCluster started = new RemoteCluster(begin(settings), false);
+    RemoteGroup unused = started.first();
+    return started;
+  }
+
+  private RemoteCluster(Start start, boolean marksLeased) {
+    Contact reached = start.contact();
+    this.id = start.id();
+    this.settings = start.settings();
+    this.cluster = settings.cluster();
+    this.scheduler = start.scheduler();
+    this.links = start.links();
+    this.contact = reached == null ? null : reached.address();
+    this.known = new KnownCluster(cluster, settings.valueBytes(), scheduler.ticker());
+    if (reached != null) {
+      known.accept(reached.report(), reached.askedNanos());
     }
-    this.contact = reached.getKey();
-    this.status = reached.getValue();
-    this.cluster = status.getOrDefault("cluster", "");
-    String clock = status.get("clock"); // which release 0.2 does not tell
-    this.clockAheadMillis =
-        clock == null ? 0 : Instant.parse(clock).toEpochMilli() - Ticker.SYSTEM.epochMillis();
-    UUID history = history(status);
-    links.speakFor(() -> history);
+    links.speakFor(known::history);
     this.context =
         new ClientContext(
             id,
@@ -117,38 +145,104 @@ public final class RemoteCluster implements AutoCloseable {
             links,
             this::nodes,
             contact,
-            this::millis,
+            known::millis,
             marksLeased);
+    scheduler.every(Keepalive.PERIOD_NANOS, this::look);
   }
 
-  private Map.Entry<String, Map<String, String>> reach(Dialling dialling) {
+  private static Start begin(ClientSettings settings) {
+    Deadline.checkTimeout(settings.timeout(), "timeout");
+    settings.seeds().forEach(HostNames::check);
+    String id = "client-" + Long.toHexString(ThreadLocalRandom.current().nextLong());
+    Scheduler scheduler = new Scheduler(id);
+    PeerLinks links =
+        PeerLinks.ofClient(
+            Map::of, settings.dialling(), LONGEST_ANSWER_BYTES, RemoteReplica.TIMEOUT);
+    scheduler.every(Keepalive.PERIOD_NANOS, links::look);
+    return new Start(id, settings, scheduler, links, null);
+  }
+
+  private static Start reach(List<String> seeds, Dialling dialling, Duration timeout) {
+    Function<Map<String, String>, ClientSettings> settings =
+        report ->
+            new ClientSettings(
+                seeds,
+                report.getOrDefault("cluster", ""),
+                dialling,
+                timeout,
+                Optional.ofNullable(report.get("max_value_bytes")) // release 0.2 does not tell it
+                    .map(Integer::parseInt)
+                    .orElse(NodeSettings.MAX_VALUE_BYTES),
+                REQUESTS_IN_FLIGHT,
+                BYTES_IN_FLIGHT);
+    Start start = begin(settings.apply(Map.of()));
+    try {
+      Contact contact = contact(start);
+      return new Start(
+          start.id(), settings.apply(contact.report()), start.scheduler(), start.links(), contact);
+    } catch (RuntimeException | Error e) {
+      start.links().close();
+      start.scheduler().close();
+      throw e;
+    }
+  }
+
+  private static Contact contact(Start start) {
     List<String> silent = new ArrayList<>();
-    for (String address : seeds.keySet()) {
+    for (String address : start.settings().seeds()) {
       try {
-        return Map.entry(address, new RemoteReplica(address, links).status());
+        long asked = start.scheduler().ticker().nanos();
+        return new Contact(address, new RemoteReplica(address, start.links()).status(), asked);
       } catch (UnavailableException e) {
-        silent.add(e.getMessage() + TlsHint.of(dialling, e));
+        silent.add(e.getMessage() + TlsHint.of(start.settings().dialling(), e));
       }
     }
     throw new UnavailableException(String.join("; ", silent), null);
   }
 
-  private static @Nullable UUID history(Map<String, String> status) {
-    String told = status.getOrDefault("history", "none");
-    return told.equals("none") ? null : UUID.fromString(told);
+  /* A service needs its seeds only to find a leader. A command may reach no other address. */
+  private Map<String, String> nodes() {
+    Map<String, String> nodes = new LinkedHashMap<>();
+    RemoteGroup group = first;
+    if (contact != null) {
+      nodes.put(contact, contact);
+    }
+    if (contact != null || group == null || group.answeringLeader().isEmpty()) {
+      settings.seeds().forEach(seed -> nodes.put(seed, seed));
+    }
+    if (group != null) {
+      nodes.putAll(group.knownMembers());
+    }
+    return nodes;
   }
 
-  /* The contact first, then the other given addresses, then all nodes that these know. */
-  private Map<String, String> nodes() {
-    Map<String, String> nodes = new LinkedHashMap<>(Map.of(contact, contact));
-    nodes.putAll(seeds);
-    Optional.ofNullable(first).map(RemoteGroup::knownMembers).ifPresent(nodes::putAll);
-    return nodes;
+  /* Also while no call is made: the members may be replaced one by one, the seeds among them. */
+  private void look() {
+    groups().forEach(RemoteGroup::look);
+  }
+
+  private List<RemoteGroup> groups() {
+    List<RemoteGroup> groups = new ArrayList<>(further.values());
+    Optional.ofNullable(first).ifPresent(groups::add);
+    return groups;
   }
 
   /** The clock of the cluster, roughly, in milliseconds since 1970. */
   public long millis() {
-    return Ticker.SYSTEM.epochMillis() + clockAheadMillis;
+    return known.millis();
+  }
+
+  /** Whether the leader of the first group has answered lately; asks nobody. */
+  public HealthAnswer ready() {
+    RemoteGroup group = first;
+    if (closed || group == null) {
+      return HealthAnswer.no("the client is " + (closed ? "closed" : "not connected"));
+    }
+    String history = known.history() == null ? "; the cluster has no history yet" : "";
+    return group
+        .answeringLeader()
+        .map(leader -> HealthAnswer.yes("the leader " + leader + " answers" + history))
+        .orElseGet(() -> HealthAnswer.no(group.absence().orElse("no leader answers")));
   }
 
   /** Where the times, conflicts and lost leases of this client's calls go. */
@@ -163,12 +257,13 @@ public final class RemoteCluster implements AutoCloseable {
    * @throws UnavailableException if none answers for it
    */
   public RemoteReplica replica(@Nullable String group) {
-    if (group == null) {
+    if (group == null && contact != null) {
       return new RemoteReplica(contact, links);
     }
-    PeerLinks ofGroup = links.inGroup(NodeSettings.groupId(cluster, group), Map::of);
+    PeerLinks ofGroup =
+        group == null ? links : links.inGroup(NodeSettings.groupId(cluster, group), Map::of);
     List<String> silent = new ArrayList<>();
-    for (String address : seeds.keySet()) {
+    for (String address : settings.seeds()) {
       RemoteReplica replica = new RemoteReplica(address, ofGroup);
       try {
         Map<String, String> unused = replica.status();
@@ -181,15 +276,17 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   /**
-   * One group as a store.
+   * One group as a store. A command waits until it knows the feature level of the group.
    *
    * @param group null: the first one
    */
-  public synchronized ReplicatedKv kv(@Nullable String group) {
+  public ReplicatedKv kv(@Nullable String group) {
     RemoteGroup remote = group == null ? first() : further(group);
-    remote.awaitLevel(Deadline.after(timeout));
+    if (contact != null) {
+      remote.awaitLevel(Deadline.after(settings.timeout()));
+    }
     SingleGroup router = router(remote, group);
-    return router.client(router, timeout);
+    return router.client(router, settings.timeout());
   }
 
   /**
@@ -197,42 +294,52 @@ public final class RemoteCluster implements AutoCloseable {
    *
    * @throws UnavailableException if no routes are defined
    */
-  public synchronized ReplicatedKv sharded() {
+  public ReplicatedKv sharded() {
     SingleGroup catalog = router(first(), null);
-    if (sharded == null) {
-      sharded =
-          ShardRouter.ofClient(
-              catalog,
-              this::further,
-              name -> NodeSettings.groupId(cluster, name).getMostSignificantBits(),
-              context.subscriptions(),
-              Deadline.after(timeout));
+    ShardRouter router = sharded;
+    if (router == null) { // it waits for the catalog, so not under the lock
+      router =
+          keep(
+              ShardRouter.ofClient(
+                  catalog,
+                  this::further,
+                  name -> NodeSettings.groupId(cluster, name).getMostSignificantBits(),
+                  context.subscriptions(),
+                  Deadline.after(settings.timeout())));
     }
-    return catalog.client(sharded, timeout);
+    return catalog.client(router, settings.timeout());
+  }
+
+  private synchronized ShardRouter keep(ShardRouter made) {
+    ShardRouter kept = Objects.requireNonNullElse(sharded, made);
+    sharded = kept;
+    return kept;
   }
 
   /** The longest value that is written as one. */
   public int maxValueBytes() {
-    String told = status.get("max_value_bytes"); // which release 0.2 does not tell
-    return told == null ? NodeSettings.MAX_VALUE_BYTES : Integer.parseInt(told);
+    return settings.valueBytes();
   }
 
-  private SingleGroup router(RemoteGroup remote, @Nullable String name) {
+  private synchronized SingleGroup router(RemoteGroup remote, @Nullable String name) {
     StoreId store =
         name == null
-            ? new StoreId(NodeSettings.idOf(cluster), () -> history(status))
+            ? new StoreId(NodeSettings.idOf(cluster), known::history)
             : new StoreId(NodeSettings.groupId(cluster, name), () -> null);
-    return new SingleGroup(
-        id, remote, store, scheduler, context.threads(), observation, new SkippedTime());
+    return routers.computeIfAbsent(
+        remote,
+        missing ->
+            new SingleGroup(
+                id, remote, store, scheduler, context.threads(), observation, new SkippedTime()));
   }
 
   private synchronized RemoteGroup first() {
-    RemoteGroup known = first;
-    if (known == null) {
-      known = open(NodeSettings.idOf(cluster), null);
-      first = known;
+    RemoteGroup group = first;
+    if (group == null) {
+      group = open(NodeSettings.idOf(cluster), null);
+      first = group;
     }
-    return known;
+    return group;
   }
 
   private synchronized RemoteGroup further(String name) {
@@ -255,32 +362,47 @@ public final class RemoteCluster implements AutoCloseable {
         context,
         group,
         address,
-        new WriteLimits(REQUESTS_IN_FLIGHT, BYTES_IN_FLIGHT, command, value, SESSION, UPLOAD));
+        new WriteLimits(
+            settings.requests(),
+            settings.bytes(),
+            command,
+            value,
+            TIME_TO_LIVE,
+            contact == null ? TIME_TO_LIVE : UPLOAD_OF_COMMAND),
+        address == null && contact == null ? known : null);
   }
 
-  /** Ends its sessions and what is under way. Bounded. */
+  /** Ends its sessions and what is under way. Bounded; a callback does not wait for itself. */
   @Override
   public void close() {
-    List<RemoteGroup> groups;
     synchronized (this) {
+      if (closed) {
+        return;
+      }
       closed = true;
-      groups = new ArrayList<>(further.values());
-      Optional.ofNullable(first).ifPresent(groups::add);
     }
     scheduler.beginStop();
-    groups.forEach(RemoteGroup::endSessions);
-    groups.forEach(RemoteGroup::close);
+    groups().forEach(RemoteGroup::endSessions);
+    groups().forEach(RemoteGroup::close);
     context.subscriptions().stop(() -> new UnavailableException("the client is closed", null));
     links.close();
+    boolean isCallback = context.threads().isOwn() || context.subscriptions().isOwn();
+    long seconds = isCallback ? 0 : CALLBACK_SECONDS;
+    boolean isInterrupted = Thread.interrupted();
     try {
-      boolean unused =
-          context.subscriptions().awaitEnd(TimeUnit.SECONDS.toMillis(CALLBACK_SECONDS));
-      boolean unusedToo = context.threads().end(CALLBACK_SECONDS);
+      boolean unused = context.subscriptions().awaitEnd(TimeUnit.SECONDS.toMillis(seconds));
     } catch (InterruptedException e) {
+      isInterrupted = true;
+    }
+    try {
+      boolean unused = context.threads().end(seconds);
+    } catch (InterruptedException e) {
+      isInterrupted = true;
+    }
+    context.blobs().close();
+    scheduler.later(LAST_RETRIES_NANOS, scheduler::close);
+    if (isInterrupted) {
       Thread.currentThread().interrupt();
-    } finally {
-      context.blobs().close();
-      scheduler.close();
     }
   }
 }

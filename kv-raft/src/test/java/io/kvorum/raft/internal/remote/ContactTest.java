@@ -31,12 +31,13 @@ class ContactTest {
 
   private final LeaderCache cache =
       new LeaderCache(
-          (node, request) ->
+          new UUID(0, 0),
+          node ->
               CompletableFuture.completedFuture(
                   new PeerAnswer.Members(new UUID(0, 0), "n1", 3, new TreeMap<>(Map.of("n1", N1)))),
           () -> Set.of(PORT),
           PORT,
-          new ManualClock().scheduler());
+          new ManualClock());
 
   @Test
   void itComesBackToThePortWhenTheLeaderIsOutOfReach() {

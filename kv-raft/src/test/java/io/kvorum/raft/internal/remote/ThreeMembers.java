@@ -35,7 +35,12 @@ final class ThreeMembers {
                 ? answers.apply(member, call.call())
                 : CompletableFuture.completedFuture(asSeenBy(member));
     return new Failover(
-        new LeaderCache(links, () -> Set.copyOf(NAMES), null, scheduler),
+        new LeaderCache(
+            new UUID(0, 0),
+            node -> links.apply(node, new PeerRequest.AskMembers()),
+            () -> Set.copyOf(NAMES),
+            null,
+            scheduler.ticker()),
         links,
         scheduler,
         new Serving("n4", new Activity()));

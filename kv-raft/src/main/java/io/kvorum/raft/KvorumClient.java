@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.rpc.HostNames;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.tls.Dialling;
+import io.kvorum.raft.internal.tool.ClientSettings;
+import io.kvorum.raft.internal.tool.RemoteCluster;
+import io.kvorum.raft.observe.HealthAnswer;
+import io.kvorum.raft.observe.NodeStatistics;
+import io.kvorum.raft.observe.TimeObserver;
+import io.kvorum.store.ArgumentChecks;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+
+/**
+ * The store of a cluster, for a process that holds no replica. A client needs no directory and no
+ * native library. Any number of clients come and go without a change of members.
+ *
+ * <pre>{@code
+ * try (KvorumClient client = KvorumClient.builder().seeds(seeds).start()) {
+ *   ReplicatedKv kv = client.kv(); // as node.kv()
+ *   kv.counter("visits/home").increment();
+ * }
+ * }</pre>
+ *
+ * <p>A client finds the members through its seeds, sends each call to the leader, and follows when
+ * the leader or the members change. It may start before the cluster: until a leader answers, calls
+ * wait, and end with UnavailableException at their deadline.
+ *
+ * <p>A client stays with the first history that it has seen. After the cluster was restored,
+ * recovered or founded anew, its calls end with UnavailableException: start another client.
+ *
+ * <p>Thread-safe. One client serves a whole process.
+ */
+public final class KvorumClient implements AutoCloseable {
+
+  private final String cluster;
+  private final RemoteCluster remote;
+
+  private KvorumClient(ClientSettings settings) {
+    this.cluster = settings.cluster();
+    this.remote = RemoteCluster.start(settings);
+  }
+
+  /** Starts describing a client. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /** The store that {@link KvNode#kv} is on a node. Does not wait. */
+  public ReplicatedKv kv() {
+    return remote.kv(null);
+  }
+
+  /**
+   * The store of a {@link KvGroups further group}. Does not wait. While no node has the group, its
+   * calls end with UnavailableException.
+   *
+   * @throws InvalidArgumentException if no group can have this name
+   */
+  public ReplicatedKv kv(String group) {
+    KvGroups.checkName(group);
+    return remote.kv(group);
+  }
+
+  /**
+   * The store that {@link KvGroups#sharded} is on a node. The first call reads the routes.
+   *
+   * @throws io.kvorum.api.UnavailableException if none are defined, or the cluster does not answer
+   *     within the request timeout
+   */
+  public ReplicatedKv sharded() {
+    return remote.sharded();
+  }
+
+  /** The name of the cluster, as the builder was told it. */
+  public String cluster() {
+    return cluster;
+  }
+
+  /**
+   * Whether the leader of the first group answers. If not, the reason says what is wrong with each
+   * seed and member. The answer comes from memory; the client asks once a second.
+   */
+  public HealthAnswer ready() {
+    return remote.ready();
+  }
+
+  /** The conflicts and retries of this client's transactions, in all its stores. */
+  public NodeStatistics.Transactions transactions() {
+    return remote.observation().counts().transactions();
+  }
+
+  /**
+   * How often leases of this client have lost locks, by the reasons of {@link KvNode#lostLeases}.
+   */
+  public SortedMap<String, Long> lostLeases() {
+    return remote.observation().lostLeases().counts();
+  }
+
+  /** Passes the times of the calls of all its stores to an observer from now on. */
+  public void addTimeObserver(TimeObserver observer) {
+    ArgumentChecks.notNull(observer, "observer");
+    remote.observation().times().add(observer);
+  }
+
+  /** Removes an observer. Does nothing if it is not there. */
+  public void removeTimeObserver(TimeObserver observer) {
+    ArgumentChecks.notNull(observer, "observer");
+    remote.observation().times().remove(observer);
+  }
+
+  /**
+   * Fails the calls that still wait, ends the watches, and closes the connections. Close leases
+   * first, or their locks stay until they expire. The call is bounded and may be repeated.
+   */
+  @Override
+  public void close() {
+    remote.close();
+  }
+
+  /** The settings of a client. A bad one is refused with InvalidArgumentException. */
+  public static final class Builder {
+
+    private List<String> seeds = List.of();
+    private String cluster = "kvorum";
+    private Dialling dialling = Dialling.PLAIN;
+    private Duration timeout = Duration.ofSeconds(10);
+    private int valueBytes = StoreOptions.DEFAULT_MAX_VALUE_BYTES;
+    private int requests = 4_096;
+    private long bytes = 64L << 20;
+
+    private Builder() {}
+
+    /**
+     * Addresses of some or all nodes, {@code host:port,host:port}. Required. A host name may have
+     * many addresses, or none yet: each new connection looks it up, and tries them in turn. The
+     * client must also reach the members at the addresses that they have in their group.
+     */
+    public Builder seeds(String addresses) {
+      ArgumentChecks.notNull(addresses, "addresses");
+      List<String> given =
+          Stream.of(addresses.split(",", -1))
+              .map(seed -> Member.of("seed", seed.strip()).address())
+              .distinct()
+              .toList();
+      given.forEach(HostNames::check);
+      seeds = given;
+      return this;
+    }
+
+    /** The name of the cluster, "kvorum" by default. Nodes of another cluster are not used. */
+    public Builder cluster(String name) {
+      ArgumentChecks.notNull(name, "name");
+      if (name.isBlank()) {
+        throw new InvalidArgumentException("the cluster name is blank");
+      }
+      cluster = name;
+      return this;
+    }
+
+    /**
+     * The certificate of this client, and the authorities that it trusts. The access rule of the
+     * nodes must name a host of the certificate, see {@link TlsOptions#allowWrite}.
+     */
+    public Builder tls(TlsOptions options) {
+      ArgumentChecks.notNull(options, "options");
+      dialling = options.transport().dialling();
+      return this;
+    }
+
+    /** The timeout of every call that names none, from 1 ms to 1 hour; 10 s by default. */
+    public Builder requestTimeout(Duration time) {
+      Deadline.checkTimeout(time, "requestTimeout");
+      timeout = time;
+      return this;
+    }
+
+    /**
+     * How many writes, and how many bytes of them, may be in flight to each group; 4,096 and 64 MiB
+     * by default. Further writes are refused with OverloadedException.
+     */
+    public Builder maxInFlight(int maxRequests, long maxBytes) {
+      if (maxRequests < 1 || maxBytes < 1) {
+        throw new InvalidArgumentException(
+            "maxInFlight is "
+                + maxRequests
+                + " requests, "
+                + maxBytes
+                + " bytes: both must be positive");
+      }
+      requests = maxRequests;
+      bytes = maxBytes;
+      return this;
+    }
+
+    /**
+     * The longest value that {@code put} takes, up to 256 MiB; 16 MiB by default. Give it the
+     * {@link StoreOptions#maxValueBytes} of the nodes. Above the default, nodes that take less are
+     * not used.
+     */
+    public Builder maxValueBytes(int length) {
+      if (length < 1 || length > NodeSettings.MAX_VALUE_BYTES) {
+        throw new InvalidArgumentException(
+            "maxValueBytes is " + length + ", allowed are 1 to " + NodeSettings.MAX_VALUE_BYTES);
+      }
+      valueBytes = length;
+      return this;
+    }
+
+    /**
+     * Starts the client, which connects in the background. Its threads do not keep the process
+     * alive.
+     */
+    public KvorumClient start() {
+      if (seeds.isEmpty()) {
+        throw new InvalidArgumentException("seeds are missing: name one or more nodes, host:port");
+      }
+      return new KvorumClient(
+          new ClientSettings(seeds, cluster, dialling, timeout, valueBytes, requests, bytes));
+    }
+  }
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.tool;
+
+import io.kvorum.raft.internal.tls.Dialling;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The settings of a client.
+ *
+ * @param seeds addresses of nodes, {@code host:port}
+ * @param cluster its name
+ * @param timeout of each call
+ * @param valueBytes the longest value that is written as one
+ * @param requests writes in flight to each group
+ * @param bytes of those writes
+ */
+public record ClientSettings(
+    List<String> seeds,
+    String cluster,
+    Dialling dialling,
+    Duration timeout,
+    int valueBytes,
+    int requests,
+    long bytes) {}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.runtime.ManualClock;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** What a client makes of the answers of its seed and of the members. */
+final class LeaderCacheTest {
+
+  private static final UUID GROUP = new UUID(0, 1);
+  private static final String SEED = "seed:1";
+
+  private final ManualClock clock = new ManualClock();
+  private final Map<String, CompletableFuture<PeerAnswer>> says = new HashMap<>();
+  private final List<String> asked = new ArrayList<>();
+
+  private LeaderCache cache() {
+    return new LeaderCache(
+        GROUP,
+        node -> {
+          asked.add(node);
+          return says.getOrDefault(node, new CompletableFuture<>());
+        },
+        () -> new LinkedHashSet<>(List.of("n1", "n2", "n3", SEED)),
+        null,
+        clock);
+  }
+
+  private void tells(String node, UUID group, String self, String leader, String... members) {
+    SortedMap<String, GroupMember> all = new TreeMap<>();
+    for (String name : members) {
+      all.put(
+          name,
+          new GroupMember(
+              name,
+              name + ":1",
+              GroupMember.Role.VOTER,
+              name.equals(leader),
+              true,
+              OptionalLong.empty(),
+              Optional.empty()));
+    }
+    says.put(node, CompletableFuture.completedFuture(new PeerAnswer.Members(group, self, 3, all)));
+  }
+
+  private void refuses(String node) {
+    says.put(node, CompletableFuture.failedFuture(new IOException("connection refused")));
+  }
+
+  @Test
+  void aNewLeaderIsFoundSoonThoughAnotherNodeIsSilent() {
+    LeaderCache cache = cache();
+    tells("n2", GROUP, "n2", "", "n1", "n2", "n3");
+    assertThat(cache.leader()).isEmpty();
+    assertThat(cache.leader()).isEmpty();
+    assertThat(asked).as("calls share the questions").hasSize(4);
+
+    tells("n2", GROUP, "n2", "n2", "n1", "n2", "n3");
+    clock.advance(Duration.ofMillis(50));
+    assertThat(cache.leader()).contains("n2");
+  }
+
+  @Test
+  void aLeaderThatSaysItIsNoneIsForgotten() {
+    LeaderCache cache = cache();
+    tells("n1", GROUP, "n1", "n1", "n1", "n2");
+    assertThat(cache.leader()).contains("n1");
+
+    tells("n1", GROUP, "n1", "", "n1", "n2");
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(cache.leader()).isEmpty();
+  }
+
+  @Test
+  void aMemberThatIsBehindDoesNotOverruleTheLeader() {
+    LeaderCache cache = cache();
+    tells("n1", GROUP, "n1", "n1", "n1", "n2");
+    tells("n3", GROUP, "n3", "", "n1", "n3");
+    cache.refresh();
+    assertThat(cache.addresses()).containsOnlyKeys("n1", "n2");
+  }
+
+  @Test
+  void anotherGroupDoesNotCount() {
+    LeaderCache cache = cache();
+    tells(SEED, new UUID(0, 2), "n1", "n1", "n1");
+    refuses("n2");
+    assertThat(cache.leader()).isEmpty();
+    assertThat(cache.troubles())
+        .containsEntry(SEED, "it is of another cluster")
+        .containsEntry("n2", "connection refused");
+  }
+}
