@@ -3,11 +3,15 @@ package io.kvorum.metrics;
 
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
+import io.kvorum.raft.observe.TimeObserver;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import java.util.function.Function;
 
 /**
  * The metrics of one replica.
@@ -76,34 +80,60 @@ import java.util.Deque;
  */
 public final class KvorumMetrics implements MeterBinder, AutoCloseable {
 
-  private final Measured replica;
+  /** Registers the meters, and returns what takes that back. */
+  private final Function<MeterRegistry, Runnable> binding;
 
   /** Guarded by itself. */
   private final Deque<Runnable> bound = new ArrayDeque<>();
 
   /** The metrics of this replica, in the first group of the node. */
   public KvorumMetrics(KvNode node) {
-    this.replica = Measured.of(node);
+    this.binding = registry -> bind(Measured.of(node), registry);
   }
 
   /** The metrics of a further group of a node. Its tag {@code group} is {@code CLUSTER/NAME}. */
   public KvorumMetrics(KvGroup group) {
-    this.replica = Measured.of(group);
+    this.binding = registry -> bind(Measured.of(group), registry);
+  }
+
+  /**
+   * The metrics of a client, for all its stores: the timers of calls, {@code kvorum.ready}, and the
+   * counters of transactions and leases. Their tag {@code replica} is {@code client}.
+   */
+  public KvorumMetrics(KvorumClient client) {
+    this.binding = registry -> bind(client, registry);
   }
 
   /** Registers all meters. May be called for several registries. */
   @Override
   public void bindTo(MeterRegistry registry) {
-    Readings readings = new Readings(replica);
-    Tags tags = readings.tags();
-    Meters meters = new Meters(registry, tags);
-    new NodeGauges(readings).bindTo(meters);
-    CallTimers timers = new CallTimers(meters);
-    replica.add(timers);
+    Runnable removal = binding.apply(registry);
     synchronized (bound) {
-      bound.push(meters::remove);
-      bound.push(() -> replica.remove(timers));
+      bound.push(removal);
     }
+  }
+
+  private static Runnable bind(Measured replica, MeterRegistry registry) {
+    Readings readings = new Readings(replica);
+    Meters meters = new Meters(registry, readings.tags());
+    new NodeGauges(readings).bindTo(meters);
+    List<TimeObserver> timers = List.of(new CallTimers(meters), new LogTimers(meters));
+    timers.forEach(replica::add);
+    return () -> {
+      timers.forEach(replica::remove);
+      meters.remove();
+    };
+  }
+
+  private static Runnable bind(KvorumClient client, MeterRegistry registry) {
+    Meters meters = new Meters(registry, Tags.of("replica", "client", "group", client.cluster()));
+    NodeGauges.bindTo(meters, client);
+    CallTimers timers = new CallTimers(meters);
+    client.addTimeObserver(timers);
+    return () -> {
+      client.removeTimeObserver(timers);
+      meters.remove();
+    };
   }
 
   /** Removes all meters from their registries. The replica stays as it is. */

@@ -2,11 +2,14 @@
 package io.kvorum.metrics;
 
 import io.kvorum.raft.ClusterStatus;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Registers what a replica can be asked for at any time. */
 final class NodeGauges {
@@ -50,12 +53,43 @@ final class NodeGauges {
         null,
         Tags.empty(),
         readings.answer(Measured::live));
+    ready(meters, readings.answer(Measured::ready));
+  }
+
+  /** Those that a client has, too. */
+  static void bindTo(Meters meters, KvorumClient client) {
+    ready(meters, () -> client.ready().isYes() ? 1 : 0);
+    counts(meters, client, KvorumClient::transactions, KvorumClient::lostLeases);
+  }
+
+  private static void ready(Meters meters, Supplier<Number> answer) {
     meters.gauge(
-        "kvorum.ready",
-        "Whether calls can be expected to succeed",
-        null,
-        Tags.empty(),
-        readings.answer(Measured::ready));
+        "kvorum.ready", "Whether calls can be expected to succeed", null, Tags.empty(), answer);
+  }
+
+  private static <T> void counts(
+      Meters meters,
+      T counted,
+      Function<T, NodeStatistics.Transactions> transactions,
+      Function<T, Map<String, Long>> lostLeases) {
+    meters.counter(
+        "kvorum.transactions.conflicts",
+        "Runs of transactions that lost to another write",
+        counted,
+        each -> transactions.apply(each).conflicts());
+    meters.counter(
+        "kvorum.transactions.retries",
+        "Runs of transactions that followed a conflict",
+        counted,
+        each -> transactions.apply(each).retries());
+    for (String reason : lostLeases.apply(counted).keySet()) {
+      meters.counter(
+          "kvorum.leases.lost",
+          "Leases that have expired or lost locks",
+          Tags.of("reason", reason),
+          counted,
+          each -> lostLeases.apply(each).getOrDefault(reason, 0L));
+    }
   }
 
   private void group(Meters meters) {
@@ -80,24 +114,7 @@ final class NodeGauges {
         "kvorum.writes.in.flight.limit",
         "How many writes may be in flight",
         s -> s.inFlight().maxWrites());
-    meters.counter(
-        "kvorum.transactions.conflicts",
-        "Runs of transactions that lost to another write",
-        readings,
-        r -> r.newest().transactions().conflicts());
-    meters.counter(
-        "kvorum.transactions.retries",
-        "Runs of transactions that followed a conflict",
-        readings,
-        r -> r.newest().transactions().retries());
-    for (String reason : readings.lostLeases().keySet()) {
-      meters.counter(
-          "kvorum.leases.lost",
-          "Leases that have expired or lost locks",
-          Tags.of("reason", reason),
-          readings,
-          r -> r.lostLeases().getOrDefault(reason, 0L));
-    }
+    counts(meters, readings, r -> r.newest().transactions(), Readings::lostLeases);
     number(meters, "kvorum.watches", "Open watches", s -> s.watches().open());
     meters.seconds(
         "kvorum.watches.delay",

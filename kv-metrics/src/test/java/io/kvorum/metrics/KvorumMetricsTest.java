@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -44,6 +45,32 @@ class KvorumMetricsTest {
 
   private double gauge(String name, String... tags) {
     return registry.get(name).tags(tags).gauge().value();
+  }
+
+  @Test
+  void aClientHasTheMetersOfItsCalls() {
+    String address = Objects.requireNonNull(node.members().get("n1")).address();
+    try (KvorumClient client =
+            KvorumClient.builder().seeds(address).requestTimeout(Duration.ofSeconds(40)).start();
+        KvorumMetrics metrics = new KvorumMetrics(client)) {
+      metrics.bindTo(registry);
+      client.kv().put(KEY, KEY);
+      assertThat(
+              registry
+                  .get("kvorum.writes")
+                  .tags("kind", "put", "replica", "client", "group", "kvorum")
+                  .timer()
+                  .count())
+          .isOne();
+      await().until(() -> gauge("kvorum.ready") == 1);
+      assertThat(registry.getMeters())
+          .map(meter -> meter.getId().getName())
+          .contains("kvorum.transactions.conflicts", "kvorum.leases.lost")
+          .doesNotContain("kvorum.log.fsync");
+    }
+    assertThat(registry.getMeters())
+        .map(meter -> meter.getId().getName())
+        .doesNotContain("kvorum.writes", "kvorum.ready");
   }
 
   @Test
