@@ -4,20 +4,28 @@ package io.kvorum.spring;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.metrics.KvorumMetrics;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Starts a replica with the service, and stops it with the service. Spring closes a bean after
- * those that use it, and after the web server has finished its requests.
+ * Starts a replica or a client with the service, and stops it with the service. Spring closes a
+ * bean after those that use it, and after the web server has finished its requests.
  */
 @AutoConfiguration
 @ConditionalOnBooleanProperty(name = "kvorum.enabled", matchIfMissing = true)
@@ -25,6 +33,7 @@ import org.springframework.context.annotation.Lazy;
 public class KvorumAutoConfiguration {
 
   static final String NODE = "kvNode";
+  static final String CLIENT = "kvorumClient";
 
   @Bean
   @ConditionalOnMissingBean
@@ -35,6 +44,7 @@ public class KvorumAutoConfiguration {
   /** The replica. It is never lazy: the other replicas count on it. */
   @Lazy(false)
   @Bean(name = NODE, destroyMethod = "close")
+  @Conditional(IsReplica.class)
   @ConditionalOnMissingBean
   public KvNode kvNode(
       KvorumProperties properties,
@@ -46,11 +56,41 @@ public class KvorumAutoConfiguration {
     return builder.start();
   }
 
+  /** Takes the place of the replica with {@code kvorum.client=true}. */
+  @Lazy(false)
+  @Bean(name = CLIENT, destroyMethod = "close")
+  @ConditionalOnMissingBean({KvNode.class, KvorumClient.class})
+  KvorumClient kvorumClient(KvorumProperties properties, KvorumBinding binding) {
+    return properties.client(binding.values()).start();
+  }
+
   /** The replicated store, with the timeout of the properties. */
   @Bean(destroyMethod = "")
+  @ConditionalOnBean(KvNode.class)
   @ConditionalOnMissingBean
   public ReplicatedKv replicatedKv(KvNode node) {
     return node.kv();
+  }
+
+  @Bean(name = "replicatedKv", destroyMethod = "")
+  @ConditionalOnMissingBean
+  ReplicatedKv storeOfClient(KvorumClient client) {
+    return client.kv();
+  }
+
+  /** A value that is neither true nor false is refused when the properties are read. */
+  static final class IsReplica implements Condition {
+
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      try {
+        return !Binder.get(context.getEnvironment())
+            .bind("kvorum.client", Boolean.class)
+            .orElse(false);
+      } catch (BindException e) {
+        return true;
+      }
+    }
   }
 
   /** Only where the service has Micrometer. */
@@ -60,8 +100,10 @@ public class KvorumAutoConfiguration {
 
     @Bean(destroyMethod = "close")
     @ConditionalOnMissingBean
-    KvorumMetrics kvorumMetrics(KvNode node) {
-      return new KvorumMetrics(node);
+    KvorumMetrics kvorumMetrics(
+        ObjectProvider<KvNode> nodes, ObjectProvider<KvorumClient> clients) {
+      KvNode node = nodes.getIfAvailable();
+      return node == null ? new KvorumMetrics(clients.getObject()) : new KvorumMetrics(node);
     }
   }
 }

@@ -2,6 +2,7 @@
 package io.kvorum.spring;
 
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -9,13 +10,14 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.core.env.Environment;
@@ -33,7 +35,7 @@ import org.springframework.util.ClassUtils;
         "org.springframework.boot.actuate.autoconfigure.availability"
             + ".AvailabilityProbesAutoConfiguration")
 @ConditionalOnClass(name = KvorumBoot3HealthAutoConfiguration.PACKAGE + "HealthIndicator")
-@ConditionalOnBean(KvNode.class)
+@Conditional(OnNodeOrClient.class)
 @ConditionalOnExpression(
     "${management.health.kvorum.enabled:${management.health.defaults.enabled:true}}")
 @Import(KvorumBoot3HealthAutoConfiguration.Beans.class)
@@ -62,12 +64,14 @@ final class KvorumBoot3HealthAutoConfiguration {
       registry.registerBeanDefinition(name, bean);
     }
 
-    static Object kvorumLive(KvNode node) {
-      return indicator(node::live, "DOWN");
+    static Object kvorumLive(ObjectProvider<KvNode> nodes) {
+      KvNode node = nodes.getIfAvailable();
+      return indicator(node == null ? () -> ProbeMembers.CLIENT_LIVES : node::live, "DOWN");
     }
 
-    static Object kvorumReady(KvNode node) {
-      return indicator(node::ready, "OUT_OF_SERVICE");
+    static Object kvorumReady(ObjectProvider<KvNode> nodes, ObjectProvider<KvorumClient> clients) {
+      KvNode node = nodes.getIfAvailable();
+      return indicator(node == null ? clients.getObject()::ready : node::ready, "OUT_OF_SERVICE");
     }
 
     static Object kvorumProbes(Environment environment) {

@@ -2,16 +2,19 @@
 package io.kvorum.spring;
 
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.observe.HealthAnswer;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroupsPostProcessor;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
@@ -27,20 +30,34 @@ import org.springframework.core.env.Environment;
         "org.springframework.boot.health.autoconfigure.actuate.endpoint"
             + ".AvailabilityProbesAutoConfiguration")
 @ConditionalOnClass({HealthIndicator.class, HealthEndpointGroupsPostProcessor.class})
-@ConditionalOnBean(KvNode.class)
+@Conditional(OnNodeOrClient.class)
 @ConditionalOnEnabledHealthIndicator("kvorum")
 public class KvorumHealthAutoConfiguration {
 
   /** Whether this process can go on, see {@link KvNode#live}. */
   @Bean(ProbeMembers.LIVE)
+  @ConditionalOnBean(KvNode.class)
   public HealthIndicator kvorumLive(KvNode node) {
     return () -> health(node.live(), Status.DOWN);
   }
 
   /** Whether requests can be sent to this replica, see {@link KvNode#ready}. */
   @Bean(ProbeMembers.READY)
+  @ConditionalOnBean(KvNode.class)
   public HealthIndicator kvorumReady(KvNode node) {
     return () -> health(node.ready(), Status.OUT_OF_SERVICE);
+  }
+
+  @Bean(ProbeMembers.LIVE)
+  @ConditionalOnMissingBean(KvNode.class)
+  HealthIndicator clientLive() {
+    return () -> health(ProbeMembers.CLIENT_LIVES, Status.DOWN);
+  }
+
+  @Bean(ProbeMembers.READY)
+  @ConditionalOnMissingBean(KvNode.class)
+  HealthIndicator clientReady(KvorumClient client) {
+    return () -> health(client.ready(), Status.OUT_OF_SERVICE);
   }
 
   private static Health health(HealthAnswer answer, Status otherwise) {

@@ -5,6 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsProperties;
 import io.kvorum.raft.internal.node.NodeSettings;
 import java.nio.file.Files;
@@ -74,6 +75,7 @@ public record KvorumProperties(
       @Nullable String cert, @Nullable String key, @Nullable String ca, boolean optional) {}
 
   static KvorumProperties read(PropertyValues values) {
+    boolean unused = values.flag("client"); // refuses what is neither true nor false
     String join = values.list("join");
     Certificates tls =
         new Certificates(
@@ -149,6 +151,19 @@ public record KvorumProperties(
     if (insecureTransport) {
       builder.insecureTransport();
     }
+  }
+
+  /** Describes a client. The properties of a replica are left aside, so one file can serve both. */
+  KvorumClient.Builder client(PropertyValues values) {
+    values.names().refuseUnknown();
+    KvorumClient.Builder builder = KvorumClient.builder();
+    set(values.list("seeds"), builder::seeds);
+    set(cluster, builder::cluster);
+    set(requestTimeout, builder::requestTimeout);
+    set(maxValueSize, size -> builder.maxValueBytes(Math.toIntExact(size.toBytes())));
+    TlsProperties.read(PREFIX, name -> ofTls(name.substring(PREFIX.length()), values))
+        .ifPresent(builder::tls);
+    return builder;
   }
 
   private @Nullable String ofTls(String name, PropertyValues values) {

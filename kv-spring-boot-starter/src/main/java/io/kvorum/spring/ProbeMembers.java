@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.raft.observe.HealthAnswer;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,11 @@ record ProbeMembers(Environment environment) {
 
   static final String LIVE = "kvorumLive";
   static final String READY = "kvorumReady";
+
+  /**
+   * A client has no disk that could fail. It has the entry so that one setting fits all instances.
+   */
+  static final HealthAnswer CLIENT_LIVES = HealthAnswer.yes("the client runs");
 
   private static final Map<String, String> MEMBERS = Map.of("liveness", LIVE, "readiness", READY);
 

@@ -47,6 +47,7 @@ final class PropertyNames {
               LISTS.stream(),
               Stream.of(
                   "enabled",
+                  "client",
                   "data-dir",
                   "id",
                   "address",

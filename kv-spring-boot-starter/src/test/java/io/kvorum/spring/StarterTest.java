@@ -107,6 +107,41 @@ class StarterTest {
     assertThat(node.ready().reason()).isEqualTo("the replica is closed");
   }
 
+  @Test
+  void aClientHasTheStoreTheAdaptersHealthAndMetrics() throws Exception {
+    KvNode node = KvNode.builder().dataDir(dir).cluster("orders").start();
+    try (node;
+        ConfigurableApplicationContext context =
+            start(
+                Service.class,
+                "kvorum.client=yes",
+                "kvorum.cluster=orders",
+                "kvorum.request-timeout=60s",
+                "kvorum.data-dir=" + dir.resolve("unused"),
+                "kvorum.seeds[0]=" + Objects.requireNonNull(node.members().get("n1")).address())) {
+      assertThat(context.getBeansOfType(KvNode.class)).isEmpty();
+      assertThat(dir.resolve("unused")).doesNotExist();
+      context.getBean(ReplicatedKv.class).put(KEY, KEY);
+      assertThat(node.kv().get(KEY)).isEqualTo(KEY);
+      for (Class<?> adapter :
+          List.of(StoredSessions.class, LeaseLockRegistry.class, ExpiringLockProvider.class)) {
+        assertThat(context.getBeansOfType(adapter)).hasSize(1);
+      }
+      assertThat(get(context, "/actuator/metrics/kvorum.writes").body()).contains("success");
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> get(context, "/actuator/health/readiness").statusCode() == 200);
+
+      node.close();
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> get(context, "/actuator/health/readiness").statusCode() == 503);
+      assertThat(get(context, "/actuator/health/liveness").statusCode()).isEqualTo(200);
+      assertThat(get(context, "/actuator/health").body())
+          .contains("the client runs", "no leader answers");
+    }
+  }
+
   /** Three replicas, of which one is alone: it has no leader. */
   @Test
   void aReplicaWithoutALeaderGetsNoRequests() throws Exception {
@@ -229,6 +264,9 @@ class StarterTest {
                 + " data");
     assertThat(refusal("--kvorum.data-dir=" + dir, "--kvorum.tls.cert=cert.pem"))
         .startsWith("The Kvorum replica cannot start: kvorum.tls.key is missing");
+    assertThat(refusal("--kvorum.client=true"))
+        .startsWith("The Kvorum client cannot start: seeds are missing");
+    assertThat(refusal("--kvorum.client=ture")).contains("kvorum.client", "true and false");
     assertThat(refusal("--kvorum.retention=10")).endsWith("add a unit: ms, s, m or h");
     assertThat(new KvorumFailureAnalyzer().analyze(new IllegalStateException("else"))).isNull();
   }
