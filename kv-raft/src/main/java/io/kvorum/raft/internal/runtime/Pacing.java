@@ -25,7 +25,8 @@ public final class Pacing {
 
   private static final long SHORTEST_SPACING_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  /** One that meets an fsync under way takes twice as long, without any queue. */ private static final double SLOWEST = 2.5;
+  /** One that meets an fsync under way takes twice as long, without any queue. */
+  private static final double SLOWEST = 2.5;
 
   private static final int SAMPLES = 8;
 
