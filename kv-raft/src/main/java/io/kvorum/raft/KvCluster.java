@@ -115,9 +115,10 @@ public final class KvCluster {
               }
               PlacementProto.Group.Builder group =
                   PlacementProto.Group.newBuilder().putAllVoters(survey.addresses(name));
-              if (found.isEmpty()
-                  && survey.census().told().containsAll(survey.members().keySet())
-                  && !sharding.knownGroups().contains(name)) {
+              boolean isRouted = sharding.knownGroups().contains(name); // and so unique
+              if (!isRouted && !survey.census().told().containsAll(survey.members().keySet())) {
+                return next;
+              } else if (found.isEmpty() && !isRouted) {
                 group.setFounding(true);
                 PlacementPlan.founders(survey.layout(node -> false))
                     .forEach(

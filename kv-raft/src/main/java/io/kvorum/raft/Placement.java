@@ -261,8 +261,11 @@ final class Placement implements FurtherGroups {
     Optional<Census.View> meant = found.stream().filter(view -> view.hasAnyOf(members)).findFirst();
     if (meant.isPresent()) {
       return meant;
-    } else if (!found.isEmpty() && (members.size() > 1 || sharding.isRouted(name))) {
-      // Without routes, each node may keep a group of one under the same name.
+    } else if (!found.isEmpty()
+        && (members.size() > 1
+            || sharding.knownPlacement().groups().containsKey(name)
+            || sharding.isRouted(name))) {
+      // Without routes or placement, each node may keep a group of one under the same name.
       throw new GroupExistsException(
           "group "
               + name

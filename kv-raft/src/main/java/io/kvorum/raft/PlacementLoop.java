@@ -171,13 +171,31 @@ final class PlacementLoop {
     if (!catalog.wants(name, host.id())) {
       return own == null;
     }
-    return own != null && !own.isRemoved();
+    return own != null && !own.isRemoved() && !isOutdated(catalog, name, own);
+  }
+
+  /* The group is to take this node in, whose copy still counts itself as a member. */
+  private boolean isOutdated(PlacementCatalog catalog, String name, KvGroup own) {
+    PlacementProto.Group placed = catalog.groups().get(name);
+    return placed != null
+        && placed.getIncoming().equals(host.id())
+        && own.failure().isEmpty()
+        && own.replica().hasTakenPart()
+        && own.behind().isPresent();
+  }
+
+  /* A group of this node alone is no copy of a placed group that only has the same name. */
+  private boolean isNamesake(String name, Survey survey) {
+    List<Census.View> views = survey.census().named(name);
+    return views.size() > 1
+        && views.stream().anyMatch(view -> view.members().keySet().equals(Set.of(host.id())));
   }
 
   private void follow(String name, PlacementProto.Group placed, Survey survey) {
     Layout.Group group = survey.group(name);
     if (groups.all().containsKey(name)) {
-      if (PlacementPlan.mayDiscard(group, host.id(), host.settings().replicas())) {
+      if (PlacementPlan.mayDiscard(group, host.id(), host.settings().replicas())
+          && !isNamesake(name, survey)) {
         LOG.info("{}: its copy of group {} is not needed, and is deleted", host.id(), name);
         groups.discard(name);
       }
@@ -240,7 +258,15 @@ final class PlacementLoop {
     Layout layout =
         survey.layout(
             node -> now - silentSince.getOrDefault(node, now) >= catalog.repairDelay().toNanos());
-    List<Step> steps = PlacementPlan.next(layout);
+    // The plan does not know the groups that were made by hand, which must keep their members.
+    List<Step> steps =
+        PlacementPlan.next(layout).stream()
+            .filter(
+                step ->
+                    step.kind() != Step.Kind.FORGET
+                        || survey.census().groupsOf(step.node()).stream()
+                            .allMatch(view -> catalog.groups().containsKey(view.group())))
+            .toList();
     steps.forEach(step -> note(step, next));
     store(catalog, next);
     placement.tell(describe(layout, steps, catalog));

@@ -260,11 +260,11 @@ final class Uploads {
       bytes.put(chunk);
     }
     giveUp(keys, staged.upload());
-    return writeIn(bytes.array());
+    return writeIn(bytes.array(), staged.ofMove());
   }
 
   /* No leader has seen these bytes before they were in the log, so they must not stop a replica. */
-  private static Request writeIn(byte[] bytes) {
+  private static Request writeIn(byte[] bytes, boolean ofMove) {
     Request request;
     try {
       request = Commands.decodeRequest(bytes);
@@ -274,7 +274,7 @@ final class Uploads {
     if (!(request instanceof Request.Write
         || request instanceof Request.OnePhase
         || request instanceof Request.Prepare
-        || request instanceof Request.Received)) {
+        || (ofMove && request instanceof Request.Received))) {
       throw new InvalidArgumentException("only writes and transactions can be staged");
     }
     Proposable.check(new Command(0, List.of(request)));

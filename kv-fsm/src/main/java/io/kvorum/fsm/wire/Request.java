@@ -543,7 +543,13 @@ public sealed interface Request {
    *
    * @param length of all chunks together
    */
-  record Staged(long upload, long length) implements Request {
+  record Staged(long upload, long length, boolean ofMove) implements Request {
+
+    /** Of a write or a transaction. Only that of a move may be a {@link Received}. */
+    public Staged(long upload, long length) {
+      this(upload, length, false);
+    }
+
     @Override
     public int level() {
       return STAGED_LEVEL;

@@ -140,7 +140,10 @@ final class RequestDecoder {
       }
       case STAGED -> {
         checkKnown(request.getStaged(), "staged request");
-        yield new Request.Staged(request.getStaged().getUpload(), request.getStaged().getLength());
+        yield new Request.Staged(
+            request.getStaged().getUpload(),
+            request.getStaged().getLength(),
+            request.getStaged().getOfMove());
       }
       case KIND_NOT_SET -> throw new MalformedCommandException("an empty request", null);
     };

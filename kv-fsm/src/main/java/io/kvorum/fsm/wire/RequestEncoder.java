@@ -100,7 +100,10 @@ final class RequestEncoder {
               .setFoundedAt(begin.foundedAt()));
     } else if (inner instanceof Request.Staged staged) {
       proto.setStaged(
-          StagedProto.newBuilder().setUpload(staged.upload()).setLength(staged.length()));
+          StagedProto.newBuilder()
+              .setUpload(staged.upload())
+              .setLength(staged.length())
+              .setOfMove(staged.ofMove()));
     } else if (!upload(inner, proto)) {
       proto.setSession(session(inner));
     }

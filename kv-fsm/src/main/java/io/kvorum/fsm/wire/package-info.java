@@ -27,7 +27,7 @@
  *                                                           none, and upload 0: a new one
  *                | RaiseLevel { level }                     since version 2
  *                | BeginHistory { id, fork_at, founded_at } since version 3
- *                | Staged { upload, length }                since version 3
+ *                | Staged { upload, length, ofMove }         since version 3
  *                | Lease { lease, sequence, acknowledged, millis, owner, step..., ends }
  *                                                           since version 3
  *                | Settled { id }                           since version 2

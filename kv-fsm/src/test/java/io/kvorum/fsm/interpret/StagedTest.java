@@ -54,6 +54,7 @@ final class StagedTest {
           List.of(
               Arrays.copyOf(WRITE, WRITE.length - 1),
               encoded(new Request.Clock(Long.MAX_VALUE - 1)),
+              encoded(new Request.Received(1, List.of(Mutation.delete(new byte[] {1})))),
               encoded(new Request.Staged(1, 1)))) {
         assertThat(apply(store, new Request.Staged(upload(store, bytes), bytes.length)))
             .isInstanceOf(Outcome.Invalid.class);

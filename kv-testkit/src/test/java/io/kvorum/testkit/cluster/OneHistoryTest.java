@@ -121,6 +121,20 @@ class OneHistoryTest {
   }
 
   @Test
+  void twoEmptyDirectoriesThatJoinNeverBeginAGroup() {
+    List<KvNode> nodes = grown(3);
+    nodes.get(2).close();
+    nodes.get(1).close();
+    KvNode emptied = start(seeded(2, "n2-empty"));
+    KvNode unused = start(seeded(3, "n3-empty"));
+
+    nodes.get(0).close();
+
+    assertThatThrownBy(() -> emptied.kv().withTimeout(Duration.ofSeconds(10)).get(KEY))
+        .isInstanceOf(UnavailableException.class);
+  }
+
+  @Test
   void aReplicaThatHasJoinedKeepsStartingWhenItIsLeftAlone() {
     KvNode first = grown(1).get(0);
     KvNode.Builder second = alone(2, "n2").join(addresses.get(0));

@@ -18,6 +18,7 @@ import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsOptions;
@@ -122,6 +123,9 @@ class AccessTest {
         KvorumClient writer = client(3);
         KvorumClient stranger = client(4)) {
       writer.kv().putStream(KEY, new ByteArrayInputStream(new byte[5 << 20]));
+      KvGroup further = n1.groups().add("g", "n1=" + at(1));
+      writer.kv("g").put(KEY, new byte[3 << 20]); // longer than an entry of that group
+      assertThat(further.kv().get(KEY)).hasSize(3 << 20);
       KvMap<String, String> map = reader.kv().map("m/", Codec.utf8(), Codec.utf8());
       try (Lease lease = Lease.open(writer.kv(), PATIENCE);
           HeldLock lock = lease.lock("job", PATIENCE);
@@ -140,6 +144,7 @@ class AccessTest {
             new Request.Watermark(1),
             new Request.Once(1, 1, 0, new Request.Routes(0, KEY)),
             new Request.RaiseLevel(3),
+            new Request.Staged(1, 1, true),
             new Request.Received(1, List.of(Mutation.delete(KEY))),
             new Request.FinishUpload(1, KEY, 1, 1, 0, 0, 0, 1))) {
       assertThat(ask(3, new PeerRequest.Submit(Commands.of(own), PATIENCE.toMillis())).toString())

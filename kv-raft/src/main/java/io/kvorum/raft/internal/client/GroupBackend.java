@@ -67,6 +67,11 @@ public final class GroupBackend
         .thenApply(readTs -> new Snapshot(readTs, false));
   }
 
+  @Override
+  public boolean mayBeBehind(Snapshot start) {
+    return !start.isConfirmed() && !group.isLedHere();
+  }
+
   /** A run of a body in this group. */
   public record Run(OpenTransaction transaction) implements TransactionView {
 

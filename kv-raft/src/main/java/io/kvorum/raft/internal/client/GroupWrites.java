@@ -251,7 +251,9 @@ public final class GroupWrites {
   public PendingWrite carryOut(Request request, Deadline deadline) {
     ByteString encoded = Commands.request(request); // now: the caller may change its arrays later
     if (StagedWrite.isNeeded(request, encoded, limits)) {
-      return new StagedWrite(submitter, limits, encoded, deadline).begin(level, request.level());
+      return new StagedWrite(
+              submitter, limits, encoded, request instanceof Request.Received, deadline)
+          .begin(level, request.level());
     }
     return level.has(request.level())
         ? submitter.write(encoded, deadline)

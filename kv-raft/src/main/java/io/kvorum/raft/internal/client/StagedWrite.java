@@ -35,11 +35,18 @@ final class StagedWrite {
   private final Submitter submitter;
   private final WriteLimits limits;
   private final ByteString request;
+  private final boolean ofMove;
   private final Deadline deadline;
   private final CompletableFuture<Long> upload = new CompletableFuture<>();
   private volatile boolean hasFailed;
 
-  StagedWrite(Submitter submitter, WriteLimits limits, ByteString request, Deadline deadline) {
+  StagedWrite(
+      Submitter submitter,
+      WriteLimits limits,
+      ByteString request,
+      boolean ofMove,
+      Deadline deadline) {
+    this.ofMove = ofMove;
     this.submitter = submitter;
     this.limits = limits;
     this.request = request;
@@ -114,7 +121,8 @@ final class StagedWrite {
       return CompletableFuture.failedFuture(
           new UnavailableException("nobody waits for the write any more", null));
     } else if (offset == request.size()) {
-      return CompletableFuture.completedFuture(Commands.request(new Request.Staged(name, offset)));
+      return CompletableFuture.completedFuture(
+          Commands.request(new Request.Staged(name, offset, ofMove)));
     }
     int end = Math.min(request.size(), offset + ENTRY_BYTES);
     List<byte[]> chunks = new ArrayList<>();

@@ -53,6 +53,13 @@ public interface TransactionBackend<S, V extends TransactionView> {
   }
 
   /**
+   * Whether a start may lack what was acknowledged before, so that no error may be believed either.
+   */
+  default boolean mayBeBehind(S start) {
+    return false;
+  }
+
+  /**
    * Whether a run that writes can be committed. If not, it runs again where {@link #confirm} says.
    */
   default boolean canCommit(V run) {

@@ -172,7 +172,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
     } catch (RuntimeException e) {
       return new Run<>(start, transaction, Run.thrower(e), e);
     } catch (Error e) {
-      if (!backend.isTorn(transaction) && !turns.isOnPending()) {
+      if (!backend.isTorn(transaction) && !backend.mayBeBehind(start) && !turns.isOnPending()) {
         throw e;
       }
       Supplier<T> end =

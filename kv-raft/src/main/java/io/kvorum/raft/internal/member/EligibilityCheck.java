@@ -62,6 +62,7 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private final String self;
   private final String address;
+  private final boolean joins;
   private final Memory memory;
   private final PeerIncarnations incarnations;
   private final VotingEligibility eligibility;
@@ -82,6 +83,7 @@ public final class EligibilityCheck implements AutoCloseable {
    * @param address where this replica is reached
    * @param members names of all members, this replica included, as its log or its settings have
    *     them
+   * @param joins whether it was started to join a group that exists, and so never begins one
    * @param peers asks another member, by its name, or by its address if the settings do not name it
    * @param failed told when the replica must stop
    * @param patience how long a replica that cannot be reached is waited for: the longest time that
@@ -91,6 +93,7 @@ public final class EligibilityCheck implements AutoCloseable {
       String self,
       String address,
       Set<String> members,
+      boolean joins,
       Memory memory,
       PeerIncarnations incarnations,
       VotingEligibility eligibility,
@@ -102,6 +105,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.self = self;
     this.address = address;
     this.others = new OtherMembers(self, members, peers);
+    this.joins = joins;
     this.memory = memory;
     this.incarnations = incarnations;
     this.eligibility = eligibility;
@@ -253,6 +257,9 @@ public final class EligibilityCheck implements AutoCloseable {
     if (met.values().stream().anyMatch(Standing::beganWithAsker)) {
       return remember(0);
     } else if (answers.showAFirstStart()) {
+      if (joins) {
+        return false; // the members that remember are away
+      }
       // They must be able to rely on this one, too, once it has gone ahead.
       if (majoritySince == 0) {
         majoritySince = Ticker.SYSTEM.nanos();

@@ -346,8 +346,10 @@ public final class Appenders implements RpcType {
       window.matched(matchIndex(), Ticker.SYSTEM.nanos());
       if (!hasPendingDataRequests()) {
         window.clear();
+        return false;
       }
-      return window.isFull();
+      // For a follower that has lost its directory the match index is too high to tell of answers.
+      return window.isFull() || getFollower().getNextIndex() <= matchIndex();
     }
 
     /* Nobody has answered a new leader yet. */

@@ -259,6 +259,7 @@ public final class Replica {
             host.id(),
             settings.self().address(),
             host.directory().identity().members(),
+            !settings.join().isEmpty(),
             host.directory().identity(),
             host.directory().incarnations(),
             seat.eligibility(),
@@ -543,6 +544,11 @@ public final class Replica {
   public boolean getsData() {
     boolean joins = !host.settings().join().isEmpty() && !host.directory().identity().remembers();
     return (joins || eligibility.isLearning()) && !server.isElected();
+  }
+
+  /** Whether its directory has been that of a member. */
+  public boolean hasTakenPart() {
+    return host.directory().identity().remembers();
   }
 
   /** Whether it has never taken part, and does not ask to be taken in. */

@@ -116,6 +116,7 @@ record Authorization(Identities members, Identities nodes) {
             || request instanceof Request.OpenSession
             || request instanceof Request.KeepAlive
             || request instanceof Request.CloseSession
+            || (request instanceof Request.Staged staged && !staged.ofMove())
             || request instanceof Request.Fence
             || request instanceof Request.Lease
             || request instanceof Request.Upload

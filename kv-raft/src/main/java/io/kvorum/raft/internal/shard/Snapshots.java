@@ -257,8 +257,10 @@ final class Snapshots {
     private CompletableFuture<Map<String, Long>> agree(
         Map<String, Long> base, Map<String, Long> now, int attempt) {
       long top = Collections.max(now.values());
-      if (!question.wantsOneTimestamp() || Collections.min(now.values()) == top) {
-        return CompletableFuture.completedFuture(now);
+      // The earlier collect counts. An expiry leaves no commit record, so a transaction could have
+      // seen a value that has expired by the later one, and written a key after that was collected.
+      if (!question.wantsOneTimestamp() || Collections.min(base.values()) == top) {
+        return CompletableFuture.completedFuture(base);
       }
       return each(question, (shard, keys) -> advance(shard, of(now, shard.name()), top))
           .thenCompose(
@@ -336,7 +338,7 @@ final class Snapshots {
                       attempt,
                       now ->
                           CompletableFuture.completedFuture(
-                              question.wantsOneTimestamp() ? everywhere(top) : now)));
+                              question.wantsOneTimestamp() ? everywhere(top) : base)));
     }
 
     /* A leader that does not hear this ends its pause by itself. */

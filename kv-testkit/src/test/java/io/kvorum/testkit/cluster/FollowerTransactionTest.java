@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.LocalCluster;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The first run of a body on a follower may read an older state. The caller never learns of it. */
+@Timeout(120)
+class FollowerTransactionTest {
+
+  @TempDir Path folder;
+
+  @Test
+  void neitherAResultNorAnErrorStemsFromAnOlderState() {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+      KvNode leader = cluster.awaitLeader();
+      ReplicatedKv follower = cluster.node(leader.id().equals("n1") ? "n2" : "n1").kv();
+      for (int i = 0; i < 50; i++) {
+        byte[] key = {1, (byte) i};
+        Commit unused = leader.kv().put(key, key);
+
+        byte[] read =
+            follower.transact(
+                tx -> {
+                  byte[] value = tx.get(key);
+                  if (value == null && key[1] % 2 == 0) {
+                    throw new AssertionError("an acknowledged write is missing");
+                  }
+                  return value;
+                });
+
+        assertThat(read).isEqualTo(key);
+      }
+    }
+  }
+}
