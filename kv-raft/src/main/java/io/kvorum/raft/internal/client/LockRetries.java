@@ -5,6 +5,7 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.health.Counts;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -28,6 +29,7 @@ public final class LockRetries {
   private final Function<Deadline, GroupWrites.Submitted> way;
   private final Deadline deadline;
   private final Scheduler scheduler;
+  private final Counts counts;
   private final CompletableFuture<Commit> result = new CompletableFuture<>();
 
   // guarded by this
@@ -39,8 +41,12 @@ public final class LockRetries {
    * @param way submits the write once
    */
   public LockRetries(
-      Function<Deadline, GroupWrites.Submitted> way, Deadline deadline, Scheduler scheduler) {
+      Function<Deadline, GroupWrites.Submitted> way,
+      Deadline deadline,
+      Scheduler scheduler,
+      Counts counts) {
     this.way = way;
+    this.counts = counts;
     this.deadline = deadline;
     this.scheduler = scheduler;
   }
@@ -78,7 +84,12 @@ public final class LockRetries {
       CompletableFuture<Commit> unused =
           result.orTimeout(deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS);
     }
-    return scheduler.retry(BACKOFF, retries++, deadline, this::again);
+    counts.conflict();
+    boolean isSent = scheduler.retry(BACKOFF, retries++, deadline, this::again);
+    if (isSent) {
+      counts.retry();
+    }
+    return isSent;
   }
 
   private void again() {

@@ -171,7 +171,9 @@ public final class SingleGroup implements Router, Router.Routing, Router.Target 
   @Override
   public Submitted submit(
       Function<Deadline, Submitted> way, boolean waitsForLocks, Deadline deadline) {
-    return waitsForLocks ? new LockRetries(way, deadline, scheduler).submit() : way.apply(deadline);
+    return waitsForLocks
+        ? new LockRetries(way, deadline, scheduler, observation.counts()).submit()
+        : way.apply(deadline);
   }
 
   @Override

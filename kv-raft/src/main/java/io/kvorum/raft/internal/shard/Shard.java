@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.LockRetries;
 import io.kvorum.raft.internal.client.Router;
+import io.kvorum.raft.internal.health.Counts;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -40,7 +41,8 @@ record Shard(
     OwnedRanges held,
     GroupReads reads,
     GroupReads past,
-    Scheduler scheduler)
+    Scheduler scheduler,
+    Counts counts)
     implements Router.Target {
 
   /** Finds the timestamps of its reads. */
@@ -52,7 +54,7 @@ record Shard(
   @Override
   public GroupWrites.Submitted submit(
       Function<Deadline, GroupWrites.Submitted> way, boolean waitsForLocks, Deadline deadline) {
-    return GroupIds.ofAll(new LockRetries(way, deadline, scheduler).submit(), this);
+    return GroupIds.ofAll(new LockRetries(way, deadline, scheduler, counts).submit(), this);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.client.Transactions;
+import io.kvorum.raft.internal.health.Counts;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.remote.RemoteGroup;
@@ -35,6 +36,7 @@ final class Shards implements AutoCloseable {
   private final LockResolver lockResolver;
   private final TransactionRecovery recovery;
   private final Scheduler scheduler;
+  private final Counts counts;
   private final CallThreads threads;
   private final Transactions transactions;
   private final Map<String, Shard> known = new ConcurrentHashMap<>();
@@ -59,6 +61,7 @@ final class Shards implements AutoCloseable {
     this.elsewhere = elsewhere;
     this.numbers = numbers;
     this.scheduler = first.scheduler();
+    this.counts = first.observation().counts();
     this.threads = first.threads();
     this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.users());
     this.recovery = new TransactionRecovery(this::byNumber, lockResolver);
@@ -138,7 +141,7 @@ final class Shards implements AutoCloseable {
     int ordinal = catalog.known().map(table -> table.groups().indexOf(name)).orElse(-1);
     OwnedRanges held = new OwnedRanges(access.store());
     return new Shard(
-        name, ordinal, access, held, reads(access, held), reads(access, null), scheduler);
+        name, ordinal, access, held, reads(access, held), reads(access, null), scheduler, counts);
   }
 
   /* With owned ranges, the reads of other keys are refused. */

@@ -40,7 +40,8 @@ class RetriesTest {
               return new GroupWrites.Submitted(until, OutcomeUnknownException::new, outcome);
             },
             deadline,
-            scheduler)
+            scheduler,
+            new Counts())
         .submit();
   }
 
