@@ -219,6 +219,8 @@ public final class CompareCommand implements Callable<Integer> {
       List<String> jvm =
           new ArrayList<>(
               List.of(HEAP, LASTING_COMPILERS, LOG_SETTINGS, "-cp", PeerClassPath.of(system)));
+      // A JVM writes its own warnings to the standard output, which carries the answers.
+      jvm.addAll(List.of("-Xlog:disable", "-Xlog:all=warning:stderr"));
       Path own = Files.createDirectory(folder.resolve(system.toString()));
       int replicas = system.isReplicated() ? REPLICAS : 1;
       List<Integer> ports = FreePorts.choose(2 * replicas);
