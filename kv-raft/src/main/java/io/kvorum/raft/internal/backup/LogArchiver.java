@@ -12,8 +12,8 @@ import io.kvorum.fsm.checkpoint.HeldCheckpoint;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.blob.BlobReaders;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Worker;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -23,7 +23,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -36,7 +35,6 @@ public final class LogArchiver extends ContinuousBackup {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogArchiver.class);
 
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration HUNG = Duration.ofMinutes(10);
   private static final long ROUND_MILLIS = 500;
   private static final long AGAIN_MILLIS = 5_000;
@@ -48,8 +46,7 @@ public final class LogArchiver extends ContinuousBackup {
   private final Progress progress;
   private final Consumer<Instant> whenKept;
   private final Consumer<LogArchiver> whenClosed;
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread thread;
+  private final Worker worker;
 
   private volatile LogPosition reached = LogPosition.NONE;
   private volatile @Nullable KvException problem;
@@ -74,11 +71,11 @@ public final class LogArchiver extends ContinuousBackup {
     this.progress = new Progress(folder);
     this.whenKept = whenKept;
     this.whenClosed = whenClosed;
-    this.thread = Threads.create("kvorum-" + replica + "-backup", this::run);
+    this.worker = new Worker("kvorum-" + replica + "-backup", this::run);
   }
 
   void start() {
-    thread.start();
+    worker.start();
   }
 
   @Override
@@ -110,7 +107,7 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   boolean isClosed() {
-    return closing.getCount() == 0;
+    return worker.isStopping();
   }
 
   /* Of a copy of everything: it may take longer than whoever closes this can wait. */
@@ -119,7 +116,7 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   private void run() {
-    while (closing.getCount() > 0) {
+    while (!isClosed()) {
       long pause = ROUND_MILLIS;
       try {
         follow();
@@ -135,7 +132,7 @@ public final class LogArchiver extends ContinuousBackup {
         pause = AGAIN_MILLIS;
       }
       progress.pause();
-      rest(pause);
+      worker.rest(pause, TimeUnit.MILLISECONDS);
     }
     try {
       if (log != null) {
@@ -321,27 +318,14 @@ public final class LogArchiver extends ContinuousBackup {
     held = null;
   }
 
-  private void rest(long millis) {
-    try {
-      boolean unused = closing.await(millis, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts this thread", e);
-    }
-  }
-
   /** Has it end soon; {@link #close} waits for it. */
   void stop() {
-    closing.countDown();
+    worker.stop();
   }
 
   @Override
   public void close() {
-    stop();
-    try {
-      thread.join(CLOSE_TIMEOUT.toMillis());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    worker.close();
     isAbandoned = true;
     whenClosed.accept(this);
   }

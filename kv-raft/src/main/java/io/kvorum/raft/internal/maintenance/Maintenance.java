@@ -9,12 +9,11 @@ import io.kvorum.raft.internal.clock.ClockQuestions;
 import io.kvorum.raft.internal.clock.GroupClock;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -35,7 +34,6 @@ public final class Maintenance implements AutoCloseable {
   private static final Duration SHORTEST_PERIOD = Duration.ofMillis(100);
   private static final Duration LONGEST_PERIOD = Duration.ofSeconds(10);
   private static final int PERIODS_PER_RETENTION = 32;
-  private static final long CLOSE_SECONDS = 30;
   private static final long PROPOSAL_SECONDS = 60;
 
   private final GroupServer server;
@@ -46,8 +44,7 @@ public final class Maintenance implements AutoCloseable {
   private final GarbageCollection collection;
   private final Consumer<Throwable> failed;
   private final long periodNanos;
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread thread;
+  private final Worker worker;
 
   // Of the thread.
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
@@ -72,13 +69,13 @@ public final class Maintenance implements AutoCloseable {
     this.collection = new GarbageCollection(store, this::rest);
     this.failed = failed;
     this.periodNanos = period(retention).toNanos();
-    this.thread = Threads.create("kvorum-" + server.self() + "-upkeep", this::run);
+    this.worker = new Worker("kvorum-" + server.self() + "-upkeep", this::run);
   }
 
   /** Begins; once. */
   public void start() {
     nextRaise = Ticker.SYSTEM.nanos();
-    thread.start();
+    worker.start();
   }
 
   /**
@@ -102,12 +99,12 @@ public final class Maintenance implements AutoCloseable {
         boolean unfinished = propose();
         next = Ticker.SYSTEM.nanos() + (unfinished ? SHORTEST_PERIOD : LOOK_PERIOD).toNanos();
         long until = next;
-        if (!collection.run(() -> isClosing() || Ticker.SYSTEM.nanos() - until >= 0)) {
+        if (!collection.run(() -> worker.isStopping() || Ticker.SYSTEM.nanos() - until >= 0)) {
           LOG.trace("the collection goes on after the next look");
         }
       }
     } catch (RuntimeException | Error e) {
-      if (!isClosing()) {
+      if (!worker.isStopping()) {
         failed.accept(e);
       }
     }
@@ -155,33 +152,18 @@ public final class Maintenance implements AutoCloseable {
   }
 
   private void rest(long nanos) {
-    boolean unused = rested(nanos);
+    worker.rest(nanos, TimeUnit.NANOSECONDS);
   }
 
   /** Waits; true once this is closing. */
   private boolean rested(long nanos) {
-    try {
-      return closing.await(nanos, TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts this thread", e);
-    }
-  }
-
-  private boolean isClosing() {
-    return closing.getCount() == 0;
+    rest(nanos);
+    return worker.isStopping();
   }
 
   /** Ends the thread, and waits until it has; the store must still be open. */
   @Override
   public void close() {
-    closing.countDown();
-    if (thread == Thread.currentThread()) {
-      return;
-    }
-    try {
-      thread.join(TimeUnit.SECONDS.toMillis(CLOSE_SECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    worker.close();
   }
 }

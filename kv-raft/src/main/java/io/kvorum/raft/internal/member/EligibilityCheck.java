@@ -9,8 +9,8 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.CompletionCause;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -20,7 +20,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -71,8 +70,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private final GroupClock clock;
   private final Consumer<Throwable> failed;
   private final long patienceNanos;
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread thread;
+  private final Worker worker;
 
   // Of the thread.
   private final Map<String, Standing> met = new TreeMap<>();
@@ -113,7 +111,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.clock = clock;
     this.failed = failed;
     this.patienceNanos = patience.toNanos();
-    this.thread = Threads.create("kvorum-" + self + "-admission", this::run);
+    this.worker = new Worker("kvorum-" + self + "-admission", this::run);
   }
 
   /** Begins; once. A group of one is admitted on return. */
@@ -126,14 +124,14 @@ public final class EligibilityCheck implements AutoCloseable {
       eligibility.admit(memory.votesAbove());
     } else {
       eligibility.asks(others.names());
-      thread.start();
+      worker.start();
     }
   }
 
   private void run() {
     try {
       long begin = Ticker.SYSTEM.nanos();
-      while (!isClosing()) {
+      while (!worker.isStopping()) {
         boolean waited = Ticker.SYSTEM.nanos() - begin >= patienceNanos;
         Map<String, String> silent = greet();
         long since = Ticker.SYSTEM.nanos() - begin;
@@ -157,10 +155,11 @@ public final class EligibilityCheck implements AutoCloseable {
         } else if (!admitted(waited)) {
           tell(begin, silent);
         }
-        rest(eligibility.isComplete() ? LONG_PAUSE_MILLIS : PAUSE_MILLIS);
+        worker.rest(
+            eligibility.isComplete() ? LONG_PAUSE_MILLIS : PAUSE_MILLIS, TimeUnit.MILLISECONDS);
       }
     } catch (RuntimeException | Error e) {
-      if (!isClosing()) {
+      if (!worker.isStopping()) {
         failed.accept(e);
       }
     }
@@ -293,20 +292,20 @@ public final class EligibilityCheck implements AutoCloseable {
   private boolean caughtUp(long floor, boolean votes) {
     eligibility.learn(floor, votes);
     LOG.info("{}: the data directory is new, the group is not: catching up before voting", self);
-    while (!isClosing()) {
+    while (!worker.isStopping()) {
       try {
         LogPosition passed =
             barrier.pass(
-                () -> !isClosing(), term -> eligibility.learn(Math.max(floor, term), true));
+                () -> !worker.isStopping(), term -> eligibility.learn(Math.max(floor, term), true));
         LOG.info("{}: caught up, and votes again", self);
         return remember(Math.max(floor, passed.term()));
       } catch (KvException e) {
         LOG.debug("{}: not caught up yet", self, e);
         // While it waits for its turn, another learner may become a member, and the leader.
-        if (!isClosing() && !others.areAgreedBy(others.names())) {
+        if (!worker.isStopping() && !others.areAgreedBy(others.names())) {
           eligibility.follows(others.names());
         }
-        rest(PAUSE_MILLIS);
+        worker.rest(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
       }
     }
     return false;
@@ -340,29 +339,9 @@ public final class EligibilityCheck implements AutoCloseable {
     }
   }
 
-  private void rest(long millis) {
-    try {
-      boolean unused = closing.await(millis, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts this thread", e);
-    }
-  }
-
-  private boolean isClosing() {
-    return closing.getCount() == 0;
-  }
-
   /** Ends the thread, and waits until it has. */
   @Override
   public void close() {
-    closing.countDown();
-    if (thread == Thread.currentThread()) {
-      return;
-    }
-    try {
-      thread.join(TimeUnit.SECONDS.toMillis(30));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    worker.close();
   }
 }
