@@ -105,7 +105,7 @@ class IndependentGroupsTest {
     var unused = kv.put(A, A);
     await().atMost(BOUND).until(() -> events.size() == 1);
 
-    // Upkeep may add an entry at any time, so a quiet second is searched for.
+    // Maintenance may add an entry at any time, so a quiet second is searched for.
     await().atMost(BOUND).until(this::readsAddNothingForASecond);
 
     var unusedToo = kv.put(B, B);

@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Ratis 3.3.0 does not count the vote of a replica whose log is empty when its own is not. In a
  * group of two that would leave the survivor without a leader for good when the other one has lost
- * its directory. Admission judges whose vote counts, so the answers do not say how long the log is,
- * as in older versions.
+ * its directory. {@link VotingEligibility} decides whose vote counts, so the answers do not say how
+ * long the log is, as in older versions.
  */
 public final class GuardedServices implements GrpcServices {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * One replica of one Raft group: its store and log, submission, reads, watches, upkeep, and its
- * standing in the group. What groups share is in {@code io.kvorum.raft.internal.node}.
+ * One replica of one Raft group: its store and log, submission, reads, watches, maintenance, and
+ * its membership in the group. What groups share is in {@code io.kvorum.raft.internal.node}.
  *
  * <p>Internal: may change in any release.
  */

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * How calls wait: deadlines, the timer, the threads that run code of users, and whether a replica
- * takes calls at all. Every other package of this module may use this one; it uses none of them.
+ * Threads and time: the scheduler and its clock, deadlines, backoff, and the threads that run code
+ * of users. No other package of this module makes a thread, sleeps or reads {@code
+ * System.nanoTime}. Every other package of this module may use this one; it uses none of them.
  *
  * <p>Internal: may change in any release.
  */

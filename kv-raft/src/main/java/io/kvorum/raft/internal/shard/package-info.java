@@ -42,17 +42,17 @@
  * whether it has taken the piece, and the piece waits for its answer. What a group has received and
  * not taken is never read, and is deleted later.
  *
- * <p>Whoever reads finds out by the group itself that its catalog is old. The group must hold the
- * keys in a state that is at least as new as the read's timestamp, and that came after the read had
- * begun: then no other group had taken them before. A watch looks each time after it has read
- * whether its groups still hold the range, and drops what it has read if not.
+ * <p>A reader learns from the group itself that its catalog is old. The group must hold the keys in
+ * a state that is at least as new as the read's timestamp, and that came after the read had begun:
+ * then no other group had taken them before. A watch looks each time after it has read whether its
+ * groups still hold the range, and drops what it has read if not.
  *
  * <p>Invariants:
  *
  * <ol>
  *   <li>G1. A part is committed only if the transaction is decided, and each part of a decided one
  *       is committed in the end.
- *   <li>G2. Who has seen one part of a transaction sees all others in every later read.
+ *   <li>G2. After a read has seen one part of a transaction, every later read sees all others.
  *   <li>G3. No commit of any group lands at or below a cut after it was handed out, and none of a
  *       group that is read at or below a snapshot.
  *   <li>G4. A transaction whose node is gone ends within about fifteen seconds.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A running cluster as a process sees it that runs no node, such as the {@code kv} command: its
- * data, its members and its routes.
+ * Access to the data, members and routes of a cluster from a process that runs no node. {@code
+ * KvorumClient} and the {@code kv} command use it.
  */
 @NullMarked
 package io.kvorum.raft.internal.tool;
