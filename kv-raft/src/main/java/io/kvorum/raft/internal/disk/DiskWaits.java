@@ -14,14 +14,17 @@ final class DiskWaits {
   static final int TIMEOUT = 8;
 
   private static final int SLOW = TIMEOUT / 2;
+  private static final int RECENT = 2 * TIMEOUT;
   private static final int REMEMBERED = 15 * TIMEOUT;
 
   private final LongSupplier write;
-  private final int[] recent = new int[REMEMBERED];
+  private final int[] recent = new int[RECENT];
   private int slot;
   private long seen = -1;
   private int current;
+  private int last; // the wait of the write that has ended last
   private int slowBefore;
+  private int idle;
 
   /**
    * @param write a number for the write that is under way, 0 or more. Between writes, a negative
@@ -38,13 +41,16 @@ final class DiskWaits {
       current += punctual && now >= 0 ? 1 : 0;
     } else if (seen >= 0 || now < 0) { // a write has ended
       slowBefore = current >= SLOW ? slowBefore + current : 0;
+      last = current;
       current = 0;
     }
+    idle = now == seen && now < 0 ? Math.min(idle + 1, REMEMBERED) : 0;
     seen = now;
-    slot = (slot + 1) % REMEMBERED;
+    slot = (slot + 1) % RECENT;
     recent[slot] = current;
-    if (slowBefore > 0 && longest() < SLOW) {
+    if (idle == REMEMBERED) {
       slowBefore = 0;
+      last = 0;
     }
   }
 
@@ -58,8 +64,11 @@ final class DiskWaits {
     return slowBefore + (current >= SLOW ? current : 0);
   }
 
-  /** The longest recent wait. */
+  /**
+   * What a write would wait now: the longest wait of the last two timeouts, or that of the last
+   * write. An older stall that quick writes have followed does not count.
+   */
   int longest() {
-    return Arrays.stream(recent).max().orElseThrow();
+    return Math.max(last, Arrays.stream(recent).max().orElseThrow());
   }
 }

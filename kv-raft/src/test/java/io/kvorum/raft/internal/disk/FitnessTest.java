@@ -60,6 +60,25 @@ final class FitnessTest {
     assertThat(fitness.waitMillis()).isZero();
   }
 
+  /** The others compare their wait with this one, and stay leaders while it is long. */
+  @Test
+  void aStallThatIsOverKeepsNoOtherLeaderFromHandingOver() {
+    leader = Optional.of("n2");
+    writes(1, 9_000);
+    writes(16, TICK);
+
+    assertThat(fitness.waitMillis()).isZero();
+  }
+
+  @Test
+  void aSlowDiskIsToldBetweenRareWritesToo() {
+    writes(1, 1_000 + TICK);
+    write = ~write;
+    pass(10_000, TICK);
+
+    assertThat(fitness.waitMillis()).isEqualTo(1_000);
+  }
+
   @Test
   void singleStallsMoveNothing() {
     for (int i = 0; i < 10; i++) {
