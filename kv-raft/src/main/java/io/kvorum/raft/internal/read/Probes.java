@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.read;
 
 import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * asked than a majority needs, preferably those who answered the round before. When one of them
  * fails to answer, or they do not answer soon, all others are asked, too.
  */
-final class Probes {
+final class Probes extends OpenCalls.Call {
 
   /** What soon is: some round trips on a good network, and little beside a call's deadline. */
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -53,11 +54,19 @@ final class Probes {
     }
   }
 
-  void begin() {
+  /** Asks the first ones. It is among the {@code patient} rounds until it asks the others. */
+  void begin(OpenCalls<Probes> patient) {
     first.forEach(this::ask);
     if (!round.verdict().isDone()) {
-      scheduler.later(PATIENCE_NANOS, this::askRest);
+      patient.add(this, PATIENCE_NANOS);
+      CompletableFuture<?> unused =
+          round.verdict().whenComplete((ended, e) -> patient.remove(this));
     }
+  }
+
+  @Override
+  protected void expire() {
+    askRest();
   }
 
   private void askRest() {

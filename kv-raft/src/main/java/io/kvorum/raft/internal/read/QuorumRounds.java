@@ -5,6 +5,7 @@ import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Set;
@@ -22,6 +23,7 @@ final class QuorumRounds {
   private final LeaderLease lease;
   private final long roundNanos;
   private final SharedRounds<Long> rounds;
+  private final OpenCalls<Probes> patient;
 
   private volatile Set<String> lastMajority = Set.of();
 
@@ -36,6 +38,7 @@ final class QuorumRounds {
     this.scheduler = scheduler;
     this.lease = lease;
     this.roundNanos = roundNanos;
+    this.patient = new OpenCalls<>(scheduler);
     this.rounds = SharedRounds.overlapping(scheduler, this::round);
   }
 
@@ -66,7 +69,7 @@ final class QuorumRounds {
             peer -> peers.ask(peer, new PeerRequest.TermProbe(server.self())),
             scheduler,
             roundNanos);
-    probes.begin();
+    probes.begin(patient);
     return round.verdict().thenApply(confirmation -> granted(confirmation, began));
   }
 

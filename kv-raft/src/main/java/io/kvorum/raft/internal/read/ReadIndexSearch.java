@@ -5,17 +5,16 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The search of one read for its index: asks again, until the deadline, while there is no leader.
  * At most one attempt is under way or due.
  */
-final class ReadIndexSearch {
+final class ReadIndexSearch extends OpenCalls.Call {
 
   private static final Backoff BACKOFF = Backoff.ofMillis(5, 100);
 
@@ -32,23 +31,19 @@ final class ReadIndexSearch {
   private final Oracle oracle;
   private final Scheduler scheduler;
   private final Deadline deadline;
-  private final Consumer<ReadIndexSearch> whenSettled;
+  private final OpenCalls<ReadIndexSearch> open;
   private final CompletableFuture<Long> result = new CompletableFuture<>();
   private volatile String lastTrouble = "the leader did not answer";
-  private volatile @Nullable Future<?> alarm;
 
   // of the attempt under way
   private int retries;
 
   ReadIndexSearch(
-      Oracle oracle,
-      Scheduler scheduler,
-      Deadline deadline,
-      Consumer<ReadIndexSearch> whenSettled) {
+      Oracle oracle, Scheduler scheduler, Deadline deadline, OpenCalls<ReadIndexSearch> open) {
     this.oracle = oracle;
     this.scheduler = scheduler;
     this.deadline = deadline;
-    this.whenSettled = whenSettled;
+    this.open = open;
   }
 
   CompletableFuture<Long> result() {
@@ -56,13 +51,13 @@ final class ReadIndexSearch {
   }
 
   void start() {
-    alarm = scheduler.after(deadline.remainingNanos(), this::expire);
+    open.add(this, deadline.remainingNanos());
     attempt();
   }
 
   void fail(RuntimeException error) {
     if (result.completeExceptionally(error)) {
-      settled();
+      open.remove(this);
     }
   }
 
@@ -91,7 +86,7 @@ final class ReadIndexSearch {
     if (index == null) {
       tryLater(NotConfirmedException.why(error));
     } else if (result.complete(index)) {
-      settled();
+      open.remove(this);
     }
   }
 
@@ -100,18 +95,11 @@ final class ReadIndexSearch {
     scheduler.later(Math.min(BACKOFF.nanos(retries++), deadline.remainingNanos()), this::attempt);
   }
 
-  private void expire() {
+  @Override
+  protected void expire() {
     fail(
         new UnavailableException(
             oracle.cause(lastTrouble) + "; no leader confirmed the read before its deadline",
             null));
-  }
-
-  private void settled() {
-    Future<?> timeout = alarm;
-    if (timeout != null) {
-      timeout.cancel(false);
-    }
-    whenSettled.accept(this);
   }
 }

@@ -11,11 +11,11 @@ import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.ratis.Voters;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -36,7 +36,7 @@ public final class ReadIndexes {
   private final LeaderLease lease;
   private final SharedRounds<Long> strictQuestions;
   private final SharedRounds<Long> leaseQuestions;
-  private final Set<ReadIndexSearch> open = ConcurrentHashMap.newKeySet();
+  private final OpenCalls<ReadIndexSearch> open;
 
   private volatile @Nullable Supplier<KvException> stopped;
 
@@ -49,6 +49,7 @@ public final class ReadIndexes {
     this.server = server;
     this.peers = peers;
     this.scheduler = scheduler;
+    this.open = new OpenCalls<>(scheduler);
     // A round of probes that has no majority by then fails.
     this.roundNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
     this.lease = new LeaderLease(2 * TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()));
@@ -72,8 +73,7 @@ public final class ReadIndexes {
       return CompletableFuture.completedFuture(leased);
     }
     ReadIndexSearch search =
-        new ReadIndexSearch(new Leader(mayForward, byLease), scheduler, deadline, open::remove);
-    open.add(search);
+        new ReadIndexSearch(new Leader(mayForward, byLease), scheduler, deadline, open);
     search.start();
     reason = stopped;
     if (reason != null) {
@@ -110,7 +110,7 @@ public final class ReadIndexes {
   /** Refuses everything from now on, and fails what is under way. */
   public void stop(Supplier<KvException> reason) {
     stopped = reason;
-    open.forEach(search -> search.fail(reason.get()));
+    open.all().forEach(search -> search.fail(reason.get()));
   }
 
   /**

@@ -13,13 +13,13 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.store.Platform;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * a log is tried again only with its number, or if it does no harm twice; (4) it counts as in
  * flight until it is settled and no attempt is under way.
  */
-final class Submission implements PendingWrite {
+final class Submission extends OpenCalls.Call implements PendingWrite {
 
   /** What is submitted. */
   enum Kind {
@@ -68,7 +68,7 @@ final class Submission implements PendingWrite {
   private final @Nullable WriteEvent event =
       Platform.HAS_FLIGHT_RECORDER ? WriteEvent.begun() : null;
   private final long begun = Ticker.SYSTEM.nanos();
-  private volatile @Nullable Future<?> alarm;
+
   private @Nullable EntryTimes entry; // of the thread that settles it
 
   /**
@@ -89,7 +89,7 @@ final class Submission implements PendingWrite {
   }
 
   void start() {
-    alarm = submitter.scheduler().after(deadline.remainingNanos(), this::expire);
+    submitter.open().add(this, deadline.remainingNanos());
     attempt();
   }
 
@@ -310,7 +310,8 @@ final class Submission implements PendingWrite {
     return end(new UnavailableException(why + "; the write was not proposed", cause), why, cause);
   }
 
-  private void expire() {
+  @Override
+  protected void expire() {
     LeaderRoute route = submitter.route();
     String cause =
         route
@@ -357,10 +358,7 @@ final class Submission implements PendingWrite {
   }
 
   private void settle(@Nullable Reply reply, @Nullable RuntimeException error) {
-    Future<?> timeout = alarm;
-    if (timeout != null) {
-      timeout.cancel(false);
-    }
+
     Ticket ticket = progress.ticket();
     if (ticket == null) {
       // Nothing to give back.
@@ -371,7 +369,7 @@ final class Submission implements PendingWrite {
     } else {
       ticket.session().neverProposed(ticket);
     }
-    submitter.settled(this);
+    submitter.open().remove(this);
     release();
     if (event != null) {
       event.ended(

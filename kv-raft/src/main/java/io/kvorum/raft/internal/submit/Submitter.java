@@ -10,15 +10,14 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -48,7 +47,7 @@ public final class Submitter {
   private final WriteSessions sessions;
   private final Turns turns;
   private final int maxCommandBytes;
-  private final Set<Submission> open = ConcurrentHashMap.newKeySet();
+  private final OpenCalls<Submission> open;
 
   private final AtomicBoolean looks = new AtomicBoolean();
 
@@ -72,6 +71,7 @@ public final class Submitter {
       Consumer<EntryTimes> observer) {
     this.route = route;
     this.scheduler = scheduler;
+    this.open = new OpenCalls<>(scheduler);
     this.reserve = reserve;
     this.inFlight = new InFlight(maxRequests, maxBytes);
     this.delayed = new InFlight(maxRequests, maxBytes);
@@ -208,9 +208,8 @@ public final class Submitter {
   }
 
   private Submission start(Submission submission) {
-    open.add(submission);
-    lookLater();
     submission.start();
+    lookLater();
     Supplier<KvException> reason = stopped;
     if (reason != null) {
       submission.stop(reason.get());
@@ -227,7 +226,7 @@ public final class Submitter {
 
   private void look() {
     Optional<String> leader = route.leader();
-    open.forEach(submission -> submission.look(leader));
+    open.all().forEach(submission -> submission.look(leader));
     looks.set(false); // first: what begins from now on looks to itself
     if (!open.isEmpty()) {
       lookLater();
@@ -252,7 +251,7 @@ public final class Submitter {
   /** Refuses everything from now on, and settles what is under way. */
   public void stop(Supplier<KvException> reason) {
     stopped = reason;
-    open.forEach(submission -> submission.stop(reason.get()));
+    open.all().forEach(submission -> submission.stop(reason.get()));
     turns.stop();
   }
 
@@ -287,7 +286,7 @@ public final class Submitter {
     return scheduler;
   }
 
-  void settled(Submission submission) {
-    open.remove(submission);
+  OpenCalls<Submission> open() {
+    return open;
   }
 }

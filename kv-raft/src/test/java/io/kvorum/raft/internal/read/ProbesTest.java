@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,7 +46,7 @@ class ProbesTest {
             },
             scheduler,
             roundNanos)
-        .begin();
+        .begin(new OpenCalls<>(scheduler));
   }
 
   private CompletableFuture<PeerAnswer> answerOf(String peer) {
@@ -64,7 +65,7 @@ class ProbesTest {
               peer -> asked.computeIfAbsent(peer, p -> CompletableFuture.completedFuture(TERM)),
               scheduler,
               LONG_NANOS);
-      probes.begin();
+      probes.begin(new OpenCalls<>(scheduler));
       assertThat(own.verdict())
           .isCompletedWithValue(new Round.Confirmation(4, 700, Set.of("a", preferred)));
       TimeUnit.MILLISECONDS.sleep(50); // past the patience

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.List;
@@ -66,13 +67,9 @@ class ReadIndexSearchTest {
     ManualClock clock = new ManualClock();
     try (Scheduler scheduler = clock.scheduler()) {
       Leaderless nobody = new Leaderless(scheduler, ends);
-      AtomicInteger settled = new AtomicInteger();
+      OpenCalls<ReadIndexSearch> open = new OpenCalls<>(scheduler);
       ReadIndexSearch search =
-          new ReadIndexSearch(
-              nobody,
-              scheduler,
-              scheduler.deadline(Duration.ofSeconds(10)),
-              s -> settled.getAndIncrement());
+          new ReadIndexSearch(nobody, scheduler, scheduler.deadline(Duration.ofSeconds(10)), open);
       search.start();
 
       clock.advance(Duration.ofMillis(9_999));
@@ -86,7 +83,7 @@ class ReadIndexSearchTest {
       assertThat(nobody.most).hasValue(1);
       // After the first five, a backoff is 50 to 100 ms.
       assertThat(nobody.asked.get()).isBetween(100, 206);
-      assertThat(settled).hasValue(1);
+      assertThat(open.all()).isEmpty();
     }
   }
 }
