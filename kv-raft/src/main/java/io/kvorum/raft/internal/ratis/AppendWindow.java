@@ -34,7 +34,7 @@ public final class AppendWindow {
     while (!unanswered.isEmpty() && unanswered.element().lastIndex() <= index) {
       Sent answered = unanswered.remove();
       bytes -= answered.bytes();
-      pacing.ended(answered.nanos(), now);
+      pacing.ended(answered.nanos(), now, now - answered.nanos()); // all may be its fsync
     }
   }
 

@@ -124,7 +124,7 @@ public final class SharedRounds<T> {
     synchronized (this) {
       running--;
       if (pacing != null && error == null) {
-        pacing.ended(began, now);
+        pacing.ended(began, now, 0);
       }
       following = takeDue();
     }

@@ -7,7 +7,12 @@ import java.util.concurrent.TimeUnit;
  * Decides whether exchanges with other replicas should overlap. They should while waiting is their
  * cost: then they take about as long as the quickest one did, however many are under way. When the
  * processor is the cost they queue and take longer, and fewer, larger ones do more. TCP Vegas tells
- * a long line from a full one in the same way. Not thread-safe.
+ * a long line from a full one in the same way.
+ *
+ * <p>A log is fsynced by one thread. An entry that comes during an fsync waits for it, here and at
+ * each follower. So exchanges are at least as far apart as that serial part of them takes.
+ *
+ * <p>Not thread-safe.
  */
 public final class Pacing {
 
@@ -25,10 +30,13 @@ public final class Pacing {
 
   private static final long SHORTEST_SPACING_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  /** One that meets an fsync under way takes twice as long, without any queue. */
-  private static final double SLOWEST = 2.5;
+  /** Exchanges queue when they take so much longer than the quickest, and its serial part more. */
+  private static final double SLOWEST = 1.5;
 
   private static final int SAMPLES = 8;
+
+  /** After about so many exchanges a serial part that has become longer is believed. */
+  private static final int FORGOTTEN = 32;
 
   /** The quickest exchange is forgotten after one or two such periods. */
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -37,10 +45,15 @@ public final class Pacing {
   private long quickestBefore = Long.MAX_VALUE;
   private long periodBegan;
   private long average;
+  private long serial;
   private int samples;
 
-  /** An exchange has succeeded. */
-  public void ended(long began, long now) {
+  /**
+   * An exchange has succeeded.
+   *
+   * @param serialNanos the part of its time that it can share with no other one
+   */
+  public void ended(long began, long now, long serialNanos) {
     long took = now - began;
     if (samples == 0 || now - periodBegan > PERIOD_NANOS) {
       quickestBefore = now - periodBegan > 2 * PERIOD_NANOS ? Long.MAX_VALUE : quickest;
@@ -50,13 +63,20 @@ public final class Pacing {
     quickest = Math.min(quickest, took);
     samples = Math.min(samples + 1, SAMPLES);
     average += (took - average) / samples;
+    // It follows a shorter one at once: most of a long one is the wait for the one before it.
+    serial =
+        samples == 1
+            ? serialNanos
+            : Math.min(serialNanos, serial + (serialNanos - serial) / FORGOTTEN);
   }
 
   /** How long after the last exchange the next one may begin beside it, or {@link #NO_OVERLAP}. */
   public long spacingNanos() {
     long least = Math.min(quickest, quickestBefore);
-    return samples < SAMPLES || least < SHORTEST_EXCHANGE_NANOS || average >= SLOWEST * least
+    return samples < SAMPLES
+            || least < SHORTEST_EXCHANGE_NANOS
+            || average >= SLOWEST * least + serial
         ? NO_OVERLAP
-        : Math.max(least / SPACINGS, SHORTEST_SPACING_NANOS);
+        : Math.max(Math.max(least / SPACINGS, serial), SHORTEST_SPACING_NANOS);
   }
 }

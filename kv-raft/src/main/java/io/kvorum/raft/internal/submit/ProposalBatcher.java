@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * nothing by waiting, and does not.
  *
  * That rule suits a busy processor. Where an entry mostly waits, for a long network or a slow disk,
- * a further one is proposed after each fraction of that time, see Pacing.
+ * a further one is proposed after each fraction of that time, or after each fsync, see Pacing.
  *
  * A command is taken into a group just before the group is proposed. From then on it counts as perhaps
  * in the log; if the server refuses the group at its gate, it certainly is not.
@@ -241,16 +241,18 @@ final class ProposalBatcher {
   }
 
   private boolean isWorthAnEntry() {
-    return outstanding == 0
-        || (outstanding < OUTSTANDING && waiting.size() >= commandsUnderWay)
-        || waitingBytes >= maxBytes
-        || isPaced();
+    if (outstanding == 0 || waitingBytes >= maxBytes) {
+      return true;
+    }
+    long spacing = pacing.spacingNanos();
+    return spacing == Pacing.NO_OVERLAP
+        ? outstanding < OUTSTANDING && waiting.size() >= commandsUnderWay
+        : isDue(spacing);
   }
 
   /* Whether the next overlapping entry is due. For one that is due later there is an alarm. */
-  private boolean isPaced() {
-    long spacing = pacing.spacingNanos();
-    if (spacing == Pacing.NO_OVERLAP || outstanding >= Pacing.MOST || waiting.isEmpty()) {
+  private boolean isDue(long spacing) {
+    if (outstanding >= Pacing.MOST || waiting.isEmpty()) {
       return false;
     }
     long early = spacing - (scheduler.ticker().nanos() - lastProposed);
@@ -277,11 +279,8 @@ final class ProposalBatcher {
             .apply(proposal)
             .handle(
                 (reply, error) -> {
-                  if (reply != null && reply.isSuccess()) {
-                    succeeded(began);
-                  }
                   try {
-                    answer(group, proposal, reply, error);
+                    answer(group, proposal, began, reply, error);
                   } finally {
                     done(group.size());
                   }
@@ -289,8 +288,8 @@ final class ProposalBatcher {
                 });
   }
 
-  private synchronized void succeeded(long began) {
-    pacing.ended(began, scheduler.ticker().nanos());
+  private synchronized void succeeded(long began, @Nullable EntryTimes times) {
+    pacing.ended(began, scheduler.ticker().nanos(), times == null ? 0 : times.log());
   }
 
   private void done(int commands) {
@@ -310,11 +309,13 @@ final class ProposalBatcher {
   private void answer(
       List<Member> group,
       GatedCommand proposal,
+      long began,
       @Nullable RaftClientReply reply,
       @Nullable Throwable error) {
     Throwable trouble = reply == null ? unwrap(error) : reply.getException();
     if (reply != null && reply.isSuccess()) {
       EntryTimes times = proposal.times(group.get(0).begun());
+      succeeded(began, times);
       answer(group, reply, times);
       if (times != null) {
         observer.accept(times);

@@ -13,8 +13,12 @@ class PacingTest {
   private long now;
 
   private void exchanges(int count, long nanos) {
+    exchanges(count, nanos, 0);
+  }
+
+  private void exchanges(int count, long nanos, long serial) {
     for (int i = 0; i < count; i++) {
-      pacing.ended(now, now + nanos);
+      pacing.ended(now, now + nanos, serial);
       now += nanos;
     }
   }
@@ -53,5 +57,22 @@ class PacingTest {
 
     exchanges(60, 80 * MILLI);
     assertThat(pacing.spacingNanos()).isEqualTo(10 * MILLI);
+  }
+
+  @Test
+  void onASlowDiskTheyAreOneFsyncApartAlsoWhenSomeHaveMetAnother() {
+    exchanges(20, 52 * MILLI, 50 * MILLI);
+    assertThat(pacing.spacingNanos()).isEqualTo(50 * MILLI);
+
+    exchanges(3, 100 * MILLI, 98 * MILLI);
+    assertThat(pacing.spacingNanos()).isBetween(50 * MILLI, 55 * MILLI);
+  }
+
+  @Test
+  void twiceTheTimeIsAQueueWhereTheDiskIsQuick() {
+    exchanges(20, 4 * MILLI, MILLI / 4);
+    exchanges(40, 8 * MILLI, MILLI / 4);
+
+    assertThat(pacing.spacingNanos()).isEqualTo(Pacing.NO_OVERLAP);
   }
 }

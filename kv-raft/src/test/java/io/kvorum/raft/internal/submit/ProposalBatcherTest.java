@@ -94,19 +94,19 @@ class ProposalBatcherTest {
       apply(i);
     }
     callers(5);
-    assertThat(proposed).hasSize(8 + 2);
+    assertThat(proposed).hasSize(8 + 1);
 
     clock.advance(Duration.ofMillis(9));
-    assertThat(proposed).hasSize(8 + 2);
+    assertThat(proposed).hasSize(8 + 1);
     clock.advance(Duration.ofMillis(1));
     assertThat(proposed.subList(8, proposed.size()))
         .extracting(Proposed::requests)
-        .containsExactly(1, 1, 3);
+        .containsExactly(1, 4);
 
     CompletableFuture<?> quiet = groups.pause(command -> false);
     callers(1);
     clock.advance(Duration.ofMillis(50));
-    assertThat(proposed).as("in a pause").hasSize(8 + 3);
+    assertThat(proposed).as("in a pause").hasSize(8 + 2);
     assertThat(quiet).isNotDone();
   }
 
