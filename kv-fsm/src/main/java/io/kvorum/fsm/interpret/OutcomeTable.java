@@ -56,9 +56,12 @@ final class OutcomeTable {
     return load(Run.of(session, sequence)).get(sequence);
   }
 
-  /** The highest sequence of a session rises. A run that it enters has no record to look for. */
-  void rises(long session, long from, long to) {
-    if (to / RUN > from / RUN) {
+  /**
+   * The highest sequence of a session rises. There is no record to look for if it enters a run, or
+   * if the floor has passed all earlier sequences, as that of a lone writer has.
+   */
+  void rises(long session, long from, long to, long floor) {
+    if (to / RUN > from / RUN || floor > from) {
       known.put(Run.of(session, to), new TreeMap<>());
     }
   }

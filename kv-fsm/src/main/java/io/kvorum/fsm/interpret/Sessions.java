@@ -96,7 +96,7 @@ final class Sessions {
     }
     outcomes.forget(once.session(), state.floor(), floor);
     long highest = Math.max(state.highest(), sequence);
-    outcomes.rises(once.session(), state.highest(), highest);
+    outcomes.rises(once.session(), state.highest(), highest, floor);
     prolong(once.session(), state, highest, floor, now);
     // The usual case is a sequence that is higher than all before: spared a search.
     Outcome.Duplicate earlier =

@@ -31,6 +31,9 @@ public final class CommandPart {
   /* What a number takes at the least when it names its session. */
   private static final int SHORTEST_NUMBER = 2 + 1 + Long.BYTES + 2;
 
+  /* The length of the buffer through which protobuf reads bytes that are in pieces. */
+  private static final int COPIED_BYTES = 4096;
+
   /* The usual step: the next sequence, and nothing more is acknowledged. */
   private static final ByteString NEXT = step(0, 0);
 
@@ -86,11 +89,17 @@ public final class CommandPart {
       part.addBehind(before, pieces);
       before = part.number;
     }
+    return flat(pieces);
+  }
+
+  /**
+   * One array: everybody on the way of an entry reads it, and small pieces cost more than bytes.
+   */
+  private static ByteString flat(List<ByteString> pieces) {
     int size = 0;
     for (ByteString piece : pieces) {
       size += piece.size();
     }
-    // One array: everybody on the way of an entry reads it, and small pieces cost more than bytes.
     byte[] all = new byte[size];
     int at = 0;
     for (ByteString piece : pieces) {
@@ -98,6 +107,15 @@ public final class CommandPart {
       at += piece.size();
     }
     return UnsafeByteOperations.unsafeWrap(all);
+  }
+
+  /** These one after the other. Long ones are not copied; reading those takes a buffer anyway. */
+  static ByteString concat(ByteString... pieces) {
+    int size = 0;
+    for (ByteString piece : pieces) {
+      size += piece.size();
+    }
+    return size <= COPIED_BYTES ? flat(List.of(pieces)) : ByteString.copyFrom(List.of(pieces));
   }
 
   /* As short as it can be behind a request with that number. */
@@ -134,7 +152,7 @@ public final class CommandPart {
             .setAcknowledgedBelow(its.acknowledgedBelow)
             .build();
     ByteString bytes = RequestProto.newBuilder().setOnce(once).build().toByteString();
-    return head(true, content.size() + bytes.size()).concat(content).concat(bytes);
+    return concat(head(true, content.size() + bytes.size()), content, bytes);
   }
 
   /* What comes before the bytes of a request in a command; the version is said by the first. */

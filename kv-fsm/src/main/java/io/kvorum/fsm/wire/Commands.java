@@ -107,7 +107,7 @@ public final class Commands {
     } catch (IOException e) {
       throw new UncheckedIOException("writing to an array", e);
     }
-    return command.concat(UnsafeByteOperations.unsafeWrap(hint));
+    return CommandPart.concat(command, UnsafeByteOperations.unsafeWrap(hint));
   }
 
   /**

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -21,7 +22,10 @@ public final class Eligibilities {
   private final RateLimitedLog warnings =
       new RateLimitedLog(LoggerFactory.getLogger(Eligibilities.class));
 
-  private record Group(VotingEligibility eligibility, Supplier<@Nullable UUID> history) {}
+  private record Group(
+      VotingEligibility eligibility,
+      Supplier<@Nullable UUID> history,
+      Map<UUID, UnknownFieldSet> stamps) {}
 
   /**
    * Begins with a replica that hears nobody of this group.
@@ -30,7 +34,7 @@ public final class Eligibilities {
    */
   public VotingEligibility begin(RaftGroupId group, Supplier<@Nullable UUID> history) {
     VotingEligibility eligibility = new VotingEligibility();
-    groups.put(group.toByteString(), new Group(eligibility, history));
+    groups.put(group.toByteString(), new Group(eligibility, history, new ConcurrentHashMap<>()));
     return eligibility;
   }
 
@@ -72,8 +76,9 @@ public final class Eligibilities {
   RaftRpcRequestProto.Builder stamp(RaftRpcRequestProto header) {
     Group group = groups.get(header.getRaftGroupId().getId());
     UUID own = group == null ? null : group.history().get();
-    return own == null
+    return group == null || own == null
         ? header.toBuilder()
-        : header.toBuilder().setUnknownFields(SenderFields.ofHistory(own));
+        : header.toBuilder()
+            .setUnknownFields(group.stamps().computeIfAbsent(own, SenderFields::ofHistory));
   }
 }

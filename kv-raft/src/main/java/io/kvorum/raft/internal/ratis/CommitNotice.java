@@ -45,7 +45,7 @@ final class CommitNotice {
   private boolean lingers;
   private long lingersUntil;
   private long entriesSentAt;
-  private boolean hasSentEntries;
+  private boolean expectsEntry; // the last message had entries, and was sent a moment ago
   private boolean wakesSoon;
   private int misses;
   private int atOnce;
@@ -81,14 +81,14 @@ final class CommitNotice {
     }
     lingers &= !hasEntries && commitIndex <= told;
     told = Math.max(told, commitIndex);
-    hasSentEntries |= hasEntries;
+    expectsEntry = hasEntries;
     entriesSentAt = hasEntries ? now : entriesSentAt;
   }
 
   /** How long the appender may sleep at most; 0: it is to send a heartbeat now. */
   synchronized long sleepMillis(long now) {
-    long millis = hasSentEntries ? LINGER_MILLIS : Long.MAX_VALUE;
-    hasSentEntries = false;
+    expectsEntry &= now - entriesSentAt < TimeUnit.MILLISECONDS.toNanos(LINGER_MILLIS);
+    long millis = expectsEntry ? LINGER_MILLIS : Long.MAX_VALUE;
     if (lingers && lingersUntil - now > 0) {
       millis = TimeUnit.NANOSECONDS.toMillis(lingersUntil - now - 1) + 1;
     } else if (lingers) {

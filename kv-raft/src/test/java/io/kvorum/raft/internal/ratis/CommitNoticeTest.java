@@ -28,6 +28,9 @@ final class CommitNoticeTest {
     for (int i = 0; i < entries; i++) {
       notice.sent(index - 1, true, now);
       assertThat(notice.sleepMillis(now)).isEqualTo(CommitNotice.LINGER_MILLIS);
+      assertThat(notice.sleepMillis(now))
+          .as("after a needless signal")
+          .isEqualTo(CommitNotice.LINGER_MILLIS);
       Step step = notice.idle(index, now);
       wakes += step == Step.WAKE ? 1 : 0;
       if (step != Step.SEND && !followed.test(i)) {
