@@ -2,6 +2,10 @@
 package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +29,10 @@ public final class CallThreads implements UserCode {
   /** How many threads user code can hold up before the dependents of other calls wait for it. */
   public static final int MOST = 1_024;
 
+  /* Set while the thread is in together(). */
+  private static final ThreadLocal<@Nullable Map<CallThreads, List<Runnable>>> GATHERED =
+      new ThreadLocal<>();
+
   private final String node;
   private final Scheduler scheduler;
   private final Set<Runnable> pauses = ConcurrentHashMap.newKeySet();
@@ -38,6 +46,26 @@ public final class CallThreads implements UserCode {
     this.scheduler = scheduler;
     this.readers = Threads.pool("kvorum-" + node + "-read", READERS);
     this.users = new UserThreads("kvorum-" + node + "-callback", FEW, MOST, scheduler);
+  }
+
+  /**
+   * Ends many calls, and hands their dependents over afterwards, all at once. One by one, each
+   * would wake a thread that has just run the one before.
+   */
+  public static void together(Runnable ending) {
+    if (GATHERED.get() != null) {
+      ending.run();
+      return;
+    }
+    Map<CallThreads, List<Runnable>> gathered = new IdentityHashMap<>(1);
+    GATHERED.set(gathered);
+    try {
+      ending.run();
+    } finally {
+      GATHERED.set(null);
+      gathered.forEach(
+          (threads, tasks) -> threads.users.executeAll(tasks).forEach(threads::runForUser));
+    }
   }
 
   /** Where the library reads the store for an asynchronous call; never for code of a user. */
@@ -69,6 +97,11 @@ public final class CallThreads implements UserCode {
 
   /* After the node has closed there are no threads left, and few calls. */
   private void runForUser(Runnable task) {
+    Map<CallThreads, List<Runnable>> gathered = GATHERED.get();
+    if (gathered != null) {
+      gathered.computeIfAbsent(this, threads -> new ArrayList<>()).add(task);
+      return;
+    }
     try {
       users.execute(task);
     } catch (RejectedExecutionException e) {

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 /*
  * Implementation notes. While tasks are queued a look is taken every few milliseconds. The pool is
@@ -55,7 +58,7 @@ public final class UserThreads extends ThreadPoolExecutor {
         most,
         IDLE_SECONDS,
         TimeUnit.SECONDS,
-        new LinkedBlockingQueue<>(),
+        new LinkedBlockingDeque<>(),
         new NamedThreads(name, threads));
     this.few = few;
     this.most = most;
@@ -73,6 +76,24 @@ public final class UserThreads extends ThreadPoolExecutor {
     super.execute(task);
     if (!watched.get() && !getQueue().isEmpty()) {
       watch();
+    }
+  }
+
+  /**
+   * Queues tasks in one step, so that the threads are woken once for all of them.
+   *
+   * @return those that are not run, because the pool has ended
+   */
+  List<Runnable> executeAll(List<Runnable> tasks) {
+    List<Runnable> first = tasks.subList(0, tasks.size() - 1);
+    Runnable last = tasks.get(first.size());
+    int unused = prestartAllCoreThreads(); // only execute would start one
+    getQueue().addAll(first);
+    try {
+      execute(last); // it finds out whether the pool has ended
+      return List.of();
+    } catch (RejectedExecutionException e) {
+      return Stream.concat(first.stream().filter(this::remove), Stream.of(last)).toList();
     }
   }
 

@@ -6,6 +6,7 @@ import io.kvorum.fsm.apply.AppliedReply;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -316,7 +317,7 @@ final class ProposalBatcher {
     if (reply != null && reply.isSuccess()) {
       EntryTimes times = proposal.times(group.get(0).begun());
       succeeded(began, times);
-      answer(group, reply, times);
+      CallThreads.together(() -> answer(group, reply, times));
       if (times != null) {
         observer.accept(times);
       }
