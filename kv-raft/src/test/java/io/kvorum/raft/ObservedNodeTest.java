@@ -227,19 +227,21 @@ class ObservedNodeTest {
   }
 
   @Test
-  void aReplicaWithoutRoomForWritesIsNotReady() {
+  void aLoneReplicaWithoutRoomForWritesStaysReadyAndSaysSo() {
     AtomicLong free = new AtomicLong(10_000);
     NodeBuilder builder = (NodeBuilder) KvNode.builder().dataDir(dir.resolve("n2"));
     try (KvNode full = builder.freeBytes(free::get).diskReserve(5_000).start()) {
       await().until(() -> full.ready().isYes());
       free.set(4_999);
-      await().until(() -> !full.ready().isYes()); // no write has looked
+      await().until(() -> full.ready().reason().contains("refused")); // no write has looked
       assertThat(full.ready().reason())
           .isEqualTo(
-              "writes are refused: 4999 bytes are left on the disk, 5000 are kept in reserve");
+              "the replica leads; writes are refused: 4999 bytes are left on the disk, 5000 are"
+                  + " kept in reserve");
+      assertThat(full.ready().isYes()).isTrue();
       assertThat(full.live().isYes()).isTrue();
       free.set(5_000);
-      await().until(() -> full.ready().isYes());
+      await().until(() -> full.ready().reason().equals("the replica leads"));
     }
   }
 

@@ -49,6 +49,7 @@ final class UnfitReplicaTest {
   @TempDir Path dir;
 
   private final AtomicLong free = new AtomicLong(ROOM);
+  private final AtomicLong freeOfOthers = new AtomicLong(ROOM);
   private final List<KvNode> nodes = new ArrayList<>();
   private String group = "";
 
@@ -69,7 +70,7 @@ final class UnfitReplicaTest {
 
   private KvNode start(int n, String folder) {
     return new NodeBuilder()
-        .freeBytes(n == 1 ? free::get : () -> ROOM)
+        .freeBytes(n == 1 ? free::get : freeOfOthers::get)
         .dataDir(dir.resolve(folder))
         .peer("n" + n)
         .group(group)
@@ -92,13 +93,18 @@ final class UnfitReplicaTest {
     await()
         .ignoreExceptionsInstanceOf(DiskFullException.class)
         .untilAsserted(() -> n(2).kv().put(KEY, KEY));
-    assertThat(n(1).ready().isYes()).isFalse();
+    await().until(() -> n(1).ready().reason().startsWith("writes are refused"));
     await()
         .untilAsserted(
             () ->
                 assertThatThrownBy(() -> n(2).transferLeadership("n1", Duration.ofSeconds(1)))
                     .hasMessageContaining("n1 is unfit to lead"));
 
+    freeOfOthers.set(1); // as volumes of one size do
+    await().until(() -> nodes.stream().allMatch(node -> node.isDiskLow() && node.ready().isYes()));
+    assertThat(n(1).kv().get(KEY)).isEqualTo(KEY);
+
+    freeOfOthers.set(ROOM);
     free.set(ROOM);
     lead();
   }

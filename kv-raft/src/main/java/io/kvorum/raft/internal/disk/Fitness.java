@@ -68,6 +68,7 @@ public final class Fitness {
 
   // Guarded by this.
   private boolean outpaced;
+  private boolean othersAreFit;
   private boolean consulting;
   private long tickedMillis;
   private int leaderless;
@@ -101,18 +102,33 @@ public final class Fitness {
 
   /** Why this replica should not lead; empty if it may. */
   public synchronized Optional<String> unfit() {
-    if (reserve.isLow()) {
-      return Optional.of(
-          "writes are refused: "
-              + reserve.freeBytes()
-              + " bytes are left on the disk, "
-              + reserve.reserveBytes()
-              + " are kept in reserve");
-    } else if (outpaced || hangs()) {
-      return Optional.of(
-          "the disk is slow or hangs: a write has waited for " + waitMillis() + " ms");
-    }
-    return damage.get();
+    return lowSpace().or(this::slowOrDamaged);
+  }
+
+  /**
+   * Why calls should go to other replicas; empty if they need not. Low space is a reason only while
+   * the fit replicas are a majority: disks of one size run low together, and reads still work.
+   */
+  public synchronized Optional<String> unready() {
+    return othersAreFit ? unfit() : slowOrDamaged();
+  }
+
+  /** Why writes are refused; empty if there is room. */
+  public Optional<String> lowSpace() {
+    return reserve.isLow()
+        ? Optional.of(
+            "writes are refused: "
+                + reserve.freeBytes()
+                + " bytes are left on the disk, "
+                + reserve.reserveBytes()
+                + " are kept in reserve")
+        : Optional.empty();
+  }
+
+  private Optional<String> slowOrDamaged() {
+    return outpaced || hangs()
+        ? Optional.of("the disk is slow or hangs: a write has waited for " + waitMillis() + " ms")
+        : damage.get();
   }
 
   /** See {@link #DISK_WAIT}. */
@@ -151,6 +167,7 @@ public final class Fitness {
     tickedMillis = nowMillis;
     waits.forEach(writer -> writer.tick(punctual));
     outpaced &= isSlow();
+    othersAreFit &= reserve.isLow();
 
     Optional<String> unfit = unfit();
     if (unfit.isPresent() != wasUnfit) {
@@ -165,7 +182,8 @@ public final class Fitness {
         wasUnfit && leaderless < STAND_BACK_TICKS); // it may be the only one that can win
 
     pause = Math.max(0, pause - 1);
-    boolean consults = !consulting && pause == 0 && (isSlow() || (wasUnfit && leads()));
+    boolean consults =
+        !consulting && pause == 0 && (isSlow() || reserve.isLow() || (wasUnfit && leads()));
     consulting |= consults;
     return consults;
   }
@@ -181,6 +199,7 @@ public final class Fitness {
     Map<String, PeerAnswer.Condition> quick = new TreeMap<>(fit);
     quick.values().removeIf(other -> !isFarQuicker(other));
     Voters voters = group.voters();
+    othersAreFit = voters.isMajority(fit.keySet());
     outpaced = isSlow() && voters.isMajority(quick.keySet());
     Map<String, PeerAnswer.Condition> better = outpaced || hangs() ? quick : fit;
     if (!leads() || unfit().isEmpty() || !voters.isMajority(better.keySet())) {

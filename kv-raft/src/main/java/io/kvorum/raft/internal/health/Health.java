@@ -47,15 +47,15 @@ public final class Health {
         .orElseGet(() -> HealthAnswer.yes("the replica runs"));
   }
 
-  /** Whether calls on this replica can be expected to succeed now. */
+  /** Whether calls should be sent to this replica now. */
   public HealthAnswer ready() {
     reserve.look();
     return ended()
-        .or(fitness::unfit)
+        .or(fitness::unready)
         .or(caughtUp::behind)
         .or(this::groupsBehind)
         .map(HealthAnswer::no)
-        .orElseGet(() -> HealthAnswer.yes(role() + caughtUp.losses()));
+        .orElseGet(() -> HealthAnswer.yes(role() + lowSpace() + caughtUp.losses()));
   }
 
   /** What this replica tells the others of itself. Never blocks. */
@@ -79,6 +79,10 @@ public final class Health {
 
   private Optional<String> groupsBehind() {
     return further.flatMap(FurtherGroups::behind);
+  }
+
+  private String lowSpace() {
+    return fitness.lowSpace().map(why -> "; " + why).orElse("");
   }
 
   private String role() {

@@ -31,13 +31,12 @@ final class FitnessTest {
   private long write = -1;
   private long now;
 
-  private final Fitness fitness =
-      new Fitness(
-          new Three(),
-          1_000,
-          new DiskReserve("n1", 0, () -> 1),
-          () -> damage,
-          List.of(() -> write));
+  private Fitness fitness = withReserve(0);
+
+  private Fitness withReserve(long bytes) {
+    DiskReserve reserve = new DiskReserve("n1", bytes, () -> 1);
+    return new Fitness(new Three(), 1_000, reserve, () -> damage, List.of(() -> write));
+  }
 
   @Test
   void aLeaderWhoseDiskHangsHandsOverWithinThreeTimeouts() {
@@ -123,6 +122,23 @@ final class FitnessTest {
     others.put("n3", new PeerAnswer.Condition(Map.of(PeerAnswer.Condition.BEHIND, "empty")));
     pass(1_000, TICK);
     assertThat(handOvers).containsExactly(Set.of("n2"));
+  }
+
+  @Test
+  void lowSpaceSendsCallsAwayOnlyWhileAMajorityIsFit() {
+    fitness = withReserve(2);
+    leader = Optional.of("n2");
+    pass(1_000, TICK);
+    assertThat(fitness.unready().orElseThrow()).startsWith("writes are refused");
+
+    others.put("n3", new PeerAnswer.Condition(Map.of(PeerAnswer.Condition.UNFIT, "low")));
+    pass(1_000, TICK);
+    assertThat(fitness.unready()).isEmpty();
+    assertThat(fitness.unfit()).isPresent();
+
+    damage = Optional.of("damaged");
+    assertThat(fitness.unready()).contains("damaged");
+    assertThat(handOvers).isEmpty();
   }
 
   @Test
