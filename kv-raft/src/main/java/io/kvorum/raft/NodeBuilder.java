@@ -532,6 +532,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
 
   private void checkLoopback(Member self) {
     InetAddress address = MemberNames.addressOf(self, namePatience());
+    MemberNames.warnOfLoopback(self, address);
     if (!address.isLoopbackAddress() && transport.takesPlainText() && !insecureTransport) {
       throw new InvalidArgumentException(
           "address "

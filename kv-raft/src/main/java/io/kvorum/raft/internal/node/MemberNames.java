@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -72,6 +74,26 @@ public final class MemberNames {
         "host \"" + member.host() + "\" of peer " + member.id(),
         patience,
         () -> InetAddress.getByName(member.host()));
+  }
+
+  /** Warns if a replica is to listen under a name of its host that leads to loopback there. */
+  public static void warnOfLoopback(Member bound, InetAddress address) {
+    loopbackByName(bound, address).ifPresent(why -> LOG.warn("{}: {}", bound.id(), why));
+  }
+
+  static Optional<String> loopbackByName(Member bound, InetAddress address) {
+    boolean isMeant =
+        bound.host().toLowerCase(Locale.ROOT).matches("(.*\\.)?localhost\\.?|[0-9.]+|.*:.*");
+    return isMeant || !address.isLoopbackAddress()
+        ? Optional.empty()
+        : Optional.of(
+            "the name "
+                + bound.host()
+                + " is "
+                + address.getHostAddress()
+                + " on this host, so other hosts cannot reach the replica; correct /etc/hosts, or"
+                + " set bind to 0.0.0.0:"
+                + bound.port());
   }
 
   interface Lookup<T> {

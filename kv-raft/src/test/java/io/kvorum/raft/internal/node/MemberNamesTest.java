@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,6 +35,21 @@ class MemberNamesTest {
       })
   void othersAreNot(String group) {
     assertThatCode(() -> check(group)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void aHostNameThatLeadsToLoopbackIsTold() throws UnknownHostException {
+    InetAddress ofDebian = InetAddress.getByAddress(new byte[] {127, 0, 1, 1});
+    Member named = Member.of("n1", "kv-1:7101");
+
+    assertThat(MemberNames.loopbackByName(named, ofDebian).orElseThrow())
+        .contains("kv-1 is 127.0.1.1", "bind to 0.0.0.0:7101");
+    assertThat(
+            MemberNames.loopbackByName(named, InetAddress.getByAddress(new byte[] {10, 0, 0, 1})))
+        .isEmpty();
+    for (String meant : List.of("localhost:7101", "127.0.1.1:7101")) {
+      assertThat(MemberNames.loopbackByName(Member.of("n1", meant), ofDebian)).isEmpty();
+    }
   }
 
   private static void check(String group) {
