@@ -22,7 +22,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** Keeps notes. Every replica takes and gives them, whichever one leads. */
 @SpringBootApplication
 @EnableScheduling
-@EnableSchedulerLock(defaultLockAtMostFor = "20s")
+@EnableSchedulerLock(defaultLockAtMostFor = "10m")
 @RestController
 public class Notes {
 

@@ -23,26 +23,29 @@ import org.springframework.integration.support.locks.LockRegistry;
 final class KvorumLockAutoConfiguration {
 
   static final String TIME_TO_LIVE = "lock-registry.time-to-live";
+  static final String JOB_TIME_TO_LIVE = "shedlock.time-to-live";
+
+  private static Lease lease(
+      ReplicatedKv kv, KvorumBinding binding, String property, Duration otherwise) {
+    Duration timeToLive =
+        Objects.requireNonNullElse(binding.values().duration(property), otherwise);
+    try {
+      return Lease.open(kv, timeToLive);
+    } catch (InvalidArgumentException e) {
+      throw new InvalidArgumentException(PropertyNames.full(property) + ": " + e.getMessage());
+    }
+  }
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(LockRegistry.class)
   static class Integration {
-
-    private static final Duration DEFAULT_TIME_TO_LIVE = Duration.ofSeconds(10);
 
     /** Takes the properties so that they are bound before the binding is asked. */
     @Bean
     @ConditionalOnMissingBean(LockRegistry.class)
     LeaseLockRegistry kvorumLockRegistry(
         ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
-      Duration timeToLive =
-          Objects.requireNonNullElse(binding.values().duration(TIME_TO_LIVE), DEFAULT_TIME_TO_LIVE);
-      try {
-        return new LeaseLockRegistry(Lease.open(kv, timeToLive));
-      } catch (InvalidArgumentException e) {
-        throw new InvalidArgumentException(
-            PropertyNames.full(TIME_TO_LIVE) + ": " + e.getMessage());
-      }
+      return new LeaseLockRegistry(lease(kv, binding, TIME_TO_LIVE, Duration.ofSeconds(10)));
     }
   }
 
@@ -50,10 +53,12 @@ final class KvorumLockAutoConfiguration {
   @ConditionalOnClass(LockProvider.class)
   static class ShedLock {
 
+    /** Its lease lives longer than that of the registry: a job is not told of a loss. */
     @Bean
     @ConditionalOnMissingBean(LockProvider.class)
-    ExpiringLockProvider kvorumLockProvider(ReplicatedKv kv) {
-      return new ExpiringLockProvider(kv);
+    LeaseLockProvider kvorumLockProvider(
+        ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
+      return new LeaseLockProvider(kv, lease(kv, binding, JOB_TIME_TO_LIVE, Duration.ofMinutes(1)));
     }
   }
 }

@@ -67,6 +67,7 @@ final class PropertyNames {
                   "disk-reserve",
                   "sync-mode",
                   "lock-registry.time-to-live",
+                  "shedlock.time-to-live",
                   "session.enabled"))
           .toList();
 

@@ -36,7 +36,8 @@ final class ThrowawayReplica implements ImportSelector {
             "memory-budget",
             "max-value-size",
             "sync-mode",
-            KvorumLockAutoConfiguration.TIME_TO_LIVE);
+            KvorumLockAutoConfiguration.TIME_TO_LIVE,
+            KvorumLockAutoConfiguration.JOB_TIME_TO_LIVE);
 
     @Bean
     static KvorumBinding kvorumBinding() {

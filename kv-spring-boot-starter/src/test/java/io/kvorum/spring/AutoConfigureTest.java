@@ -9,6 +9,7 @@ import io.kvorum.testkit.TestClock;
 import io.kvorum.testkit.ThrowawayGroup;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -130,13 +131,16 @@ class AutoConfigureTest {
                       .doesNotHaveBean("kvorumLockRegistry")
                       .doesNotHaveBean("kvorumLockProvider")
                       .doesNotHaveBean("sessionRepository"));
-      service
-          .withPropertyValues("kvorum.lock-registry.time-to-live=2h")
-          .run(
-              context ->
-                  assertThat(context)
-                      .getFailure()
-                      .hasMessageContaining("kvorum.lock-registry.time-to-live"));
+      for (String name :
+          List.of("kvorum.lock-registry.time-to-live", "kvorum.shedlock.time-to-live")) {
+        service
+            .withPropertyValues(name + "=2h")
+            .run(
+                context ->
+                    assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining(name + ": timeToLive is PT2H"));
+      }
     }
   }
 }

@@ -12,6 +12,7 @@ import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.KvorumTest;
+import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.TestClock;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,7 +24,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import net.javacrumbs.shedlock.core.LockConfiguration;
-import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +41,7 @@ import org.springframework.integration.support.locks.DistributedLock;
 class LocksTest {
 
   private static final Duration LIFE = Duration.ofMinutes(30);
+  private static final Duration DAY = Duration.ofDays(1);
 
   private final ReplicatedKv kv;
   private final TestClock clock;
@@ -147,21 +148,68 @@ class LocksTest {
 
   @Test
   void aJobThatEndsLateLeavesTheLockOfTheNextOneAlone() {
-    LockProvider provider = new ExpiringLockProvider(kv);
-    LockConfiguration job = new LockConfiguration(Instant.now(), "job", LIFE, Duration.ZERO);
-    SimpleLock late = provider.lock(job).orElseThrow();
-    assertThat(kv.scan(KeyRange.all(), 2))
-        .as("exports leave it out")
-        .singleElement()
-        .matches(entry -> LockKeys.contains(entry.key()));
-    clock.advance(LIFE);
-    SimpleLock next = provider.lock(job).orElseThrow();
-    late.unlock();
-    assertThat(provider.lock(job)).isEmpty();
+    try (LeaseLockProvider provider = provider(kv)) {
+      LockConfiguration job = job("job", LIFE, Duration.ZERO);
+      SimpleLock late = provider.lock(job).orElseThrow();
+      assertThat(kv.scan(KeyRange.all(), 3))
+          .as("exports leave out locks and announcements")
+          .extracting(entry -> LockKeys.contains(entry.key()))
+          .containsExactly(true, false);
+      clock.advance(LIFE);
+      SimpleLock next = provider.lock(job).orElseThrow();
 
-    Thread.currentThread().interrupt();
-    next.unlock();
-    assertThat(Thread.interrupted()).isTrue();
-    assertThat(provider.lock(job)).isPresent();
+      late.unlock();
+      assertThat(provider.lock(job)).isEmpty();
+      Thread.currentThread().interrupt();
+      next.unlock();
+      assertThat(Thread.interrupted()).isTrue();
+      provider.lock(job).orElseThrow().unlock();
+    }
+  }
+
+  @Test
+  void theJobsOfADeadProcessAreFreeWhenItsLeaseEnds(LocalCluster cluster) {
+    LockConfiguration plain = job("plain", DAY, Duration.ZERO);
+    LockConfiguration rare = job("rare", DAY, LIFE.multipliedBy(3));
+    try (Lease lease = Lease.open(kv, LIFE)) {
+      LeaseLockProvider dying = new LeaseLockProvider(kv, lease);
+      assertThat(dying.lock(plain)).isPresent();
+      assertThat(dying.lock(rare)).isPresent();
+      cluster.restart("n1"); // the lease stays with the node that has stopped
+    }
+
+    try (LeaseLockProvider next = provider(cluster.awaitKv())) {
+      assertThat(next.lock(plain)).isEmpty();
+      clock.advance(LIFE);
+      next.lock(plain).orElseThrow().unlock();
+      assertThat(next.lock(rare)).as("within lockAtLeastFor").isEmpty();
+      clock.advance(LIFE.multipliedBy(2));
+      next.lock(rare).orElseThrow().unlock();
+    }
+  }
+
+  @Test
+  void aJobKeepsItsLockOverAPauseOfAllAndWhileItsServiceStops() {
+    LockConfiguration job = job("job", DAY, Duration.ZERO);
+    try (LeaseLockProvider other = provider(kv)) {
+      SimpleLock running;
+      try (LeaseLockProvider stopping = provider(kv)) {
+        running = stopping.lock(job).orElseThrow();
+        clock.advance(LIFE.multipliedBy(2));
+      }
+      assertThat(other.lock(job)).isEmpty();
+
+      running.unlock();
+      assertThat(kv.scan(KeyRange.all(), 3)).as("only the other is announced").hasSize(1);
+      other.lock(job).orElseThrow().unlock();
+    }
+  }
+
+  private static LeaseLockProvider provider(ReplicatedKv kv) {
+    return new LeaseLockProvider(kv, Lease.open(kv, LIFE));
+  }
+
+  private static LockConfiguration job(String name, Duration atMost, Duration atLeast) {
+    return new LockConfiguration(Instant.now(), name, atMost, atLeast);
   }
 }

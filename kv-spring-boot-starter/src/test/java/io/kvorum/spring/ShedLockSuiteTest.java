@@ -4,11 +4,13 @@ package io.kvorum.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.lock.Lease;
 import io.kvorum.testkit.KvorumTest;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.test.support.AbstractExtensibleLockProviderIntegrationTest;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 
@@ -18,27 +20,35 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class ShedLockSuiteTest extends AbstractExtensibleLockProviderIntegrationTest {
 
-  private final ReplicatedKv kv;
+  private final LeaseLockProvider provider;
+  private final LeaseLockProvider rival;
 
   ShedLockSuiteTest(ReplicatedKv kv) {
-    this.kv = kv;
-    var unused = kv.counter("warm").increment(); // the suite's locks last two seconds
+    this.provider = new LeaseLockProvider(kv, Lease.open(kv, Lease.LONGEST));
+    this.rival = new LeaseLockProvider(kv, Lease.open(kv, Lease.LONGEST));
+    rival.lock(lockConfig("warm")).orElseThrow().unlock(); // the suite's locks last two seconds
+  }
+
+  @AfterEach
+  void close() {
+    provider.close();
+    rival.close();
   }
 
   @Override
   protected ExtensibleLockProvider getLockProvider() {
-    return new ExpiringLockProvider(kv);
+    return provider;
   }
 
   @Override
   protected void assertUnlocked(String name) {
-    Optional<SimpleLock> lock = getLockProvider().lock(lockConfig(name));
+    Optional<SimpleLock> lock = rival.lock(lockConfig(name));
     assertThat(lock).isPresent();
     lock.get().unlock();
   }
 
   @Override
   protected void assertLocked(String name) {
-    assertThat(getLockProvider().lock(lockConfig(name))).isEmpty();
+    assertThat(rival.lock(lockConfig(name))).isEmpty();
   }
 }

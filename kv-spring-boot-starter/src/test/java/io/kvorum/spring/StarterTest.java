@@ -124,7 +124,7 @@ class StarterTest {
       context.getBean(ReplicatedKv.class).put(KEY, KEY);
       assertThat(node.kv().get(KEY)).isEqualTo(KEY);
       for (Class<?> adapter :
-          List.of(StoredSessions.class, LeaseLockRegistry.class, ExpiringLockProvider.class)) {
+          List.of(StoredSessions.class, LeaseLockRegistry.class, LeaseLockProvider.class)) {
         assertThat(context.getBeansOfType(adapter)).hasSize(1);
       }
       assertThat(get(context, "/actuator/metrics/kvorum.writes").body()).contains("success");
