@@ -29,6 +29,7 @@ final class JsonLines {
 
   private static final String ETCD_ENTRIES = "kvs";
   private static final String ETCD_HEADER = "header";
+  private static final String ETCD_LEASE = "lease";
 
   /** Fields that only an entry of etcd has, whose key and value are Base64. */
   private static final Set<String> ETCD_FIELDS = Set.of("create_revision", "mod_revision");
@@ -186,6 +187,7 @@ final class JsonLines {
     Text key = null;
     Text value = null;
     Long expireAt = null;
+    boolean hasLease = false;
     Set<String> revisions = new HashSet<>();
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
       String name = parser.currentName();
@@ -202,11 +204,24 @@ final class JsonLines {
         if (ETCD_FIELDS.contains(name)) {
           revisions.add(name);
         }
+        hasLease |=
+            name.equals(ETCD_LEASE)
+                && token != JsonToken.VALUE_NULL
+                && !parser.getText().equals("0");
         reading.notices().drop(name);
         parser.skipChildren();
       }
     }
     boolean ofEtcd = inAnswerOfEtcd || revisions.equals(ETCD_FIELDS);
+    if (ofEtcd && hasLease) { // a lock or a registration, and the file does not tell its end
+      reading
+          .notices()
+          .add(
+              start,
+              "left out, because it ends with a lease of etcd; without the field lease it is"
+                  + " imported, and never expires");
+      return;
+    }
     byte[] bytes = value == null ? null : value.bytes(ofEtcd);
     if (ofEtcd && bytes == null) { // etcd leaves out an empty value
       bytes = new byte[0];

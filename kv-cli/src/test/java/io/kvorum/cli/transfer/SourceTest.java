@@ -145,8 +145,9 @@ class SourceTest {
   void theOutputOfEtcdctlAndAMapAreKnown() throws IOException {
     String list =
         """
-        [{"key":"L2E=","create_revision":2,"mod_revision":2,"version":1,"value":"OA==","lease":7},
-         {"key":"L2I=","create_revision":3,"mod_revision":3,"version":1}]""";
+        [{"key":"L2E=","create_revision":2,"mod_revision":2,"version":1,"value":"OA==","lease":0},
+         {"key":"L2I=","create_revision":3,"mod_revision":3,"version":1},
+         {"key":"L2M=","create_revision":4,"mod_revision":4,"version":1,"lease":7587869389411}]""";
     assertThat(read(list)).containsExactly("/a=8", "/b=");
     assertThat(
             read(
@@ -158,7 +159,10 @@ class SourceTest {
         .containsExactly(
             "file: only keys and values are read, not create_revision, mod_revision, version, lease",
             "file, line 2: an entry without a value gets an empty one",
-            "file, line 2: etcd says that it has more entries than this file");
+            "file, line 3: left out, because it ends with a lease of etcd; without the field lease"
+                + " it is imported, and never expires",
+            "file, line 3: etcd says that it has more entries than this file");
+    assertThat(read("{\"key\":\"flat\",\"value\":\"1\",\"lease\":12}")).containsExactly("flat=1");
     assertThat(read("{\"header\":{\"revision\":1}}")).isEmpty();
 
     assertThat(read("{\"a\":\"1\",\"kvs\":\"2\"}")).containsExactly("a=1", "kvs=2");
