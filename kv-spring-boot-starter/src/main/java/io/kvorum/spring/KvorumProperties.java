@@ -8,6 +8,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.TlsProperties;
 import io.kvorum.raft.internal.node.NodeSettings;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,10 +101,17 @@ public record KvorumProperties(
         values.of("sync-mode", SyncMode.class, "sync, nosync and nowal"));
   }
 
-  /* Version 0.2 preferred a folder of the class path; its replica must not be left behind there. */
-  private static @Nullable Path directory(@Nullable String path) {
-    if (path == null) {
+  /*
+   * Version 0.2 preferred a folder of the class path, and kept the spaces at the end of a line of a
+   * properties file. Its replica must not be left behind in such a folder.
+   */
+  private static @Nullable Path directory(@Nullable String typed) {
+    if (typed == null) {
       return null;
+    }
+    String path = typed.stripTrailing();
+    if (!path.equals(typed) && new File(typed, "IDENTITY").exists()) {
+      return Path.of(typed);
     }
     ClassPathResource earlier = new ClassPathResource(path + "/IDENTITY");
     if (earlier.exists() && !Files.exists(Path.of(path, "IDENTITY"))) {

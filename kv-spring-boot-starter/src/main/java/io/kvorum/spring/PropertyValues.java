@@ -63,7 +63,7 @@ final class PropertyValues {
 
   private @Nullable String text(ConfigurationPropertyName name) {
     String text = binder.bind(name, Bindable.of(String.class)).orElse(null);
-    if (text != null && text.contains("${")) {
+    if (text != null && (text.contains("${") || text.contains("$("))) { // Spring, Kubernetes
       throw refused(name, text, "a placeholder in it has no value");
     }
     return text;
@@ -118,7 +118,7 @@ final class PropertyValues {
     if (text == null || text.isBlank()) {
       return null;
     }
-    if (text.matches("(~|classpath\\*?:).*")) {
+    if (text.matches("([~$\"']|classpath\\*?:).*")) { // no shell reads it
       throw refused(PropertyNames.full(name), text, "give a plain path of the file system");
     }
     try {

@@ -8,11 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.SyncMode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -107,6 +109,15 @@ class PropertiesTest {
         .isEqualTo(Path.of("a b"));
   }
 
+  @Test
+  void aSpaceAfterTheDirectoryCountsOnlyIfAReplicaLiesThere(@TempDir Path dir) throws IOException {
+    Map<String, Object> typed = Map.of("KVORUM_DATA_DIR", dir.resolve("kv") + " ");
+    assertThat(bind("id: n1", typed).dataDir()).isEqualTo(dir.resolve("kv"));
+
+    Files.createFile(Files.createDirectory(dir.resolve("kv ")).resolve("IDENTITY"));
+    assertThat(bind("id: n1", typed).dataDir()).isEqualTo(dir.resolve("kv "));
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -128,6 +139,9 @@ class PropertiesTest {
         "start-timeout: 2h | startTimeout is PT2H",
         "tls: {allow-join: []} | kvorum.tls.cert is missing",
         "data-dir: ~/kv | a plain path",
+        "data-dir: $HOME/kv | a plain path",
+        "data-dir: '''/kv''' | a plain path",
+        "id: $(POD_NAME) | a placeholder",
         "request-timeout: 10 | add a unit",
         "sync-mode: fast | sync, nosync and nowal",
         "max-value-size: 4GB | the limit is 256MB"
