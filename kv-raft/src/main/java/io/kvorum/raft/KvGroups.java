@@ -113,6 +113,7 @@ public final class KvGroups {
             host, first, port.first().links(), groups, sharding, this::takeUp, host.answerers());
     this.loop = new PlacementLoop(host, first, this, placement, sharding);
     this.cluster = new KvCluster(host, first, placement, sharding, loop);
+    sharding.register();
     first.health().include(placement);
     first.membership().beforeRemoval(placement::release);
   }
@@ -596,7 +597,7 @@ public final class KvGroups {
   /**
    * Spreads the leaders of the first group and of those that have routes over the nodes that can be
    * reached, and the keys over the groups. A key weighs what it has of all bytes, and of the writes
-   * of the last ten minutes. Reads all keys once.
+   * of the last ten minutes. The leader of each group reads all its keys.
    *
    * @throws UnavailableException if a group has no leader, or something else is not balanced before
    *     the timeout; the rest is done, and what was begun goes on

@@ -101,7 +101,7 @@ final class LostTargetTest {
     return request;
   }
 
-  /* The leader of the first group moves the keys, so it must stay the one that a test chose. */
+  /* The leader of the first group schedules the move, so it must stay the one that a test chose. */
   private LocalCluster start(UnaryOperator<Request> planted) {
     started =
         LocalCluster.start(

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import java.util.Map;
+import java.util.Arrays;
+import java.util.TreeMap;
+import java.util.NavigableMap;
+import io.kvorum.raft.internal.shard.RangeSizes.Slice;
+
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
@@ -30,6 +36,7 @@ final class Balancing {
   private final GroupClient first;
   private final Shards shards;
   private final MigrationScheduler migrations;
+  private final RangeTasks tasks;
   private final Deadline deadline;
   private final RecentWrites writes = new RecentWrites();
   private long allBytes;
@@ -38,10 +45,11 @@ final class Balancing {
   /**
    * @param first the first group of the nodes: it has leaders to spread, and no keys
    */
-  Balancing(GroupClient first, Shards shards, MigrationScheduler migrations, Deadline deadline) {
+  Balancing(GroupClient first, Shards shards, MigrationScheduler migrations, RangeTasks tasks, Deadline deadline) {
     this.first = first;
     this.shards = shards;
     this.migrations = migrations;
+this.tasks = tasks;
     this.deadline = deadline;
   }
 
@@ -119,18 +127,10 @@ final class Balancing {
   }
 
   private long bytes(Shard shard) {
-    long bytes = 0;
-    for (KeyRange range : held(shard)) {
-      try (MvccCursor cursor = open(shard, range, false)) {
-        while (cursor.next()) {
-          bytes += length(cursor);
-          if (deadline.hasPassed()) {
-            throw new UnavailableException("not all keys could be read in time", null);
-          }
-        }
-      }
-    }
-    return bytes;
+    return held(shard).stream()
+        .flatMap(range -> tasks.measure(shard, range, deadline).stream())
+        .mapToLong(Slice::bytes)
+        .sum();
   }
 
   private List<KeyRange> held(Shard shard) {
@@ -138,19 +138,6 @@ final class Balancing {
         .filter(part -> part.group().equals(shard.name()))
         .map(RouteTable.Part::keys)
         .toList();
-  }
-
-  private MvccCursor open(Shard shard, KeyRange keys, boolean reverse) {
-    long ts =
-        Waiting.until(
-            deadline,
-            shard.timestamps().find(keys, ReadOptions.linearizable(), deadline),
-            UnavailableException::new);
-    return shard.store().openCursor(keys, ts, reverse);
-  }
-
-  private static long length(MvccCursor cursor) {
-    return cursor.key().length + cursor.valueLength();
   }
 
   /* Of the last range that has one of about this weight. */
@@ -168,18 +155,19 @@ final class Balancing {
 
   /* A key that weighs so much that the other group would have too much then stays. */
   private @Nullable Tail tail(Shard shard, KeyRange range, double wanted) {
+    NavigableMap<byte[], Long> sizes = new TreeMap<>(Arrays::compareUnsigned);
+    tasks.measure(shard, range, deadline).forEach(slice -> sizes.put(slice.start(), slice.bytes()));
+    writes.keysIn(range).forEach(key -> sizes.putIfAbsent(key, 0L)); // a slice may hold many hot keys
     Tail tail = null;
-    try (MvccCursor cursor = open(shard, range, true)) {
-      while (cursor.next()) {
-        byte[] key = cursor.key();
-        KeyRange upToNext = KeyRange.of(key, tail == null ? range.end() : tail.keys().start());
-        double before = tail == null ? 0 : tail.weight();
-        double more = weight(length(cursor), writes.in(upToNext));
-        if (before + more / 2 >= wanted) {
-          return tail;
-        }
-        tail = new Tail(KeyRange.of(key, range.end()), before + more);
+    for (Map.Entry<byte[], Long> size : sizes.descendingMap().entrySet()) {
+      byte[] key = size.getKey();
+      KeyRange upToNext = KeyRange.of(key, tail == null ? range.end() : tail.keys().start());
+      double before = tail == null ? 0 : tail.weight();
+      double more = weight(size.getValue(), writes.in(upToNext));
+      if (before + more / 2 >= wanted) {
+        return tail;
       }
+      tail = new Tail(KeyRange.of(key, range.end()), before + more);
     }
     return tail == null ? null : new Tail(range, tail.weight()); // nothing is left before it
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import java.util.function.UnaryOperator;
+import java.util.concurrent.TimeUnit;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
@@ -22,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The catalog of routes, which the first group of the nodes replicates. Thread-safe. */
 final class Catalog {
+
+  private static final long CONFLICT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final GroupClient first;
   private final @Nullable RouteCopy copy;
@@ -73,6 +77,36 @@ final class Catalog {
   /** The same, waited for. */
   Optional<RouteTable> awaitNewest(Deadline deadline) {
     return Waiting.until(deadline, newest(deadline), UnavailableException::new);
+  }
+
+  /**
+   * The same where there must be one.
+   *
+   * @throws UnavailableException if there is none
+   */
+  RouteTable requireNewest(Deadline deadline) {
+    return awaitNewest(deadline).orElseThrow(() -> new UnavailableException("no routes are defined", null));
+  }
+
+  /**
+   * Changes the newest version, whatever others change meanwhile.
+   *
+   * @param change may run again; it returns its argument to change nothing
+   * @return the version that it was last given
+   */
+  RouteTable change(UnaryOperator<RouteTable> change, Deadline deadline) {
+    while (true) {
+      RouteTable now = requireNewest(deadline);
+      RouteTable next = change.apply(now);
+      try {
+        if (next != now) {
+          Object unused = replace(next, deadline);
+        }
+        return now;
+      } catch (WriteConflictException e) {
+        Waiting.pause(CONFLICT_NANOS, "while others changed the routes");
+      }
+    }
   }
 
   /**

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import java.util.function.Predicate;
+import java.util.Set;
+import java.util.HashSet;
+import java.util.Collections;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
@@ -37,24 +41,23 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Moves ranges from group to group, as the catalog wants it. The node that leads the group of the
- * catalog does so, piece by piece: a piece is small, so that its last step is short, and an attempt
- * that is broken off costs little. The next one begins with finding out how it has ended. What
- * can't be moved for now is tried again after all else.
+ * catalog notes each attempt there, and the leader of the source carries it out. A piece is small,
+ * so that its last step is short, and an attempt that is broken off costs little. The next one
+ * begins with finding out how it has ended.
+ *
+ * <p>A group takes part in one job at a time, because its log refuses the steps of an attempt once
+ * it has seen a later one. Jobs of different groups run side by side. Safety rests on the numbers of
+ * the attempts alone. Thread-safe.
  */
 final class MigrationScheduler {
 
   private static final Logger LOG = LoggerFactory.getLogger(MigrationScheduler.class);
-
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final long PIECE_BYTES = 16 << 20;
-  private static final int PIECE_KEYS = 50_000;
   private static final Backoff BACKOFF = Backoff.ofMillis(50, 5000);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final int MOST_JOBS = 8;
 
-  /**
-   * So long a group is left alone after it could not be looked after, and so is an attempt that was
-   * broken off while other keys move. Its own keys may be closed to writes.
-   */
+  /** So long a group that has not answered is asked only by the moves of its own keys. */
   private static final Duration REST = Duration.ofSeconds(10);
 
   /**
@@ -68,23 +71,27 @@ final class MigrationScheduler {
   private final String node;
   private final Shards shards;
   private final Catalog catalog;
-  private final AtomicBoolean running = new AtomicBoolean();
+  private final RangeTasks tasks;
   private final Map<String, Deadline> resting = new ConcurrentHashMap<>();
+
+  /** The groups that have leftovers, or were never told what they hold. */
+  private final Set<String> untidy = ConcurrentHashMap.newKeySet();
+
+  /** From which timestamp on each group can be read, or earlier. */
+  private final Map<Integer, Long> oldest = new ConcurrentHashMap<>();
+
   private volatile boolean closed;
 
-  /** Before the next attempt, if one fails; only for the thread that moves. */
-  private int retries;
+  // Guarded by this. A job is known by its subject: a wish, the keys of a piece, or a group.
+  private final Map<Object, List<String>> running = new HashMap<>(); // with its groups
+  private final Set<Object> backingOff = new HashSet<>();
+  private final Map<Object, Integer> failures = new HashMap<>();
 
-  /** From which timestamp on each group can be read, or earlier; for the same thread. */
-  private final Map<Integer, Long> oldest = new HashMap<>();
-
-  /** When an attempt that was broken off has its turn before others; for the same thread. */
-  private Deadline recall = Deadline.after(REST);
-
-  MigrationScheduler(String node, Shards shards) {
+  MigrationScheduler(String node, Shards shards, RangeTasks tasks) {
     this.node = node;
     this.shards = shards;
     this.catalog = shards.catalog();
+    this.tasks = tasks;
   }
 
   void close() {
@@ -129,8 +136,7 @@ final class MigrationScheduler {
     }
     long number = want(keys, group, deadline);
     while (true) {
-      RouteTable table = newest(deadline);
-      if (isThere(table, keys, group)) {
+      RouteTable table = catalog.requireNewest(deadline); if (isThere(table, keys, group)) {
         return;
       }
       if (table.wanted().stream().noneMatch(one -> one.number() == number)) {
@@ -152,9 +158,7 @@ final class MigrationScheduler {
 
   /** Lets a range begin at a key, in the group that holds it. */
   void split(byte[] key, Deadline deadline) {
-    change(
-        now -> {
-          RouteTable next = now.splitAt(key);
+    RouteTable unused = catalog.change(now -> { RouteTable next = now.splitAt(key);
           if (next.splits().stream().mapToInt(split -> Integer.BYTES + split.length).sum()
               > SPLITS_BYTES) {
             throw new InvalidArgumentException(
@@ -164,13 +168,7 @@ final class MigrationScheduler {
           }
           return next;
         },
-        () -> deadline);
-  }
-
-  private RouteTable newest(Deadline deadline) {
-    return catalog
-        .awaitNewest(deadline)
-        .orElseThrow(() -> new UnavailableException("no routes are defined", null));
+        deadline);
   }
 
   /** Whether a group holds all of these keys, and none are on the way to another one. */
@@ -181,20 +179,12 @@ final class MigrationScheduler {
 
   /* The number of the wish. */
   private long want(KeyRange keys, String group, Deadline deadline) {
-    while (true) {
-      RouteTable table = newest(deadline);
-      try {
-        if (!table.groups().contains(group)) {
-          join(group, deadline);
-          table = catalog.replace(table.withGroup(group), deadline);
-        }
-        Object unused =
-            catalog.replace(table.wanting(keys, table.groups().indexOf(group)), deadline);
-        return table.version() + 1;
-      } catch (WriteConflictException e) {
-        Waiting.pause(POLL_NANOS, "while others changed the routes");
-      }
+    if (!catalog.requireNewest(deadline).groups().contains(group)) {
+      join(group, deadline);
+      RouteTable unused =
+          catalog.change(now -> now.ordinalOf(group) < 0 ? now.withGroup(group) : now, deadline);
     }
+    return catalog.change(now -> now.wanting(keys, now.ordinalOf(group)), deadline).version() + 1;
   }
 
   /* From now on nothing can be written there but through the store of all groups. */
@@ -211,167 +201,182 @@ final class MigrationScheduler {
 
   // ---- doing it ------------------------------------------------------------------------------
 
-  /** Goes to work if there is something to do, and this node is the one to do it. */
+  /** Looks for groups that need tidying, and then as {@link #dispatch}. May wait for other nodes. */
   void look() {
-    if (!closed && catalog.isLedHere() && isWanted() && running.compareAndSet(false, true)) {
-      Threads.start("kvorum-" + node + "-mover", this::work);
+    if (!closed && catalog.isLedHere()) {
+      dispatch();
+      RouteTable table = shards.table();
+      table.groups().stream().filter(group -> isUntidy(table, group)).forEach(untidy::add);
+      dispatch();
     }
   }
 
-  private boolean isWanted() {
+  /** Begins the jobs that can run now, if this node is the one to do so. Never blocks. */
+  synchronized void dispatch() {
+    if (closed || !catalog.isLedHere()) {
+      return;
+    }
     RouteTable table = shards.table();
-    return table.piece() != null
-        || !table.wanted().isEmpty()
-        || table.groups().stream().anyMatch(group -> hasLeftovers(table, group));
+    untidy.retainAll(table.groups());
+    if (table.wanted().isEmpty() && table.pieces().isEmpty()) {
+      failures.clear();
+    }
+    for (Piece piece : table.pieces()) { // first: its keys may be closed to writes
+      start(piece.keys(), List.of(table.nameOf(piece.from()), table.nameOf(piece.to())), () -> recall(piece));
+    }
+    untidy.forEach(group -> start(group, List.of(group), () -> tidy(group)));
+    for (Wanted wish : table.wanted()) {
+      if (!table.isOnTheWay(wish.keys())) {
+        String to = table.nameOf(wish.to());
+        table.parts(wish.keys()).stream()
+            .filter(part -> !part.group().equals(to))
+            .findFirst()
+            .ifPresentOrElse(
+                part -> start(wish, List.of(part.group(), to), () -> carryOver(wish, part, to)),
+                () -> start(wish, List.of(), () -> fulfil(wish)));
+      }
+    }
   }
 
-  private void work() {
-    retries = 0;
-    String problem = "";
+  /* Guarded by this. */
+  private void start(Object subject, List<String> groups, Runnable job) {
+    if (running.size() < MOST_JOBS
+        && !running.containsKey(subject)
+        && !backingOff.contains(subject)
+        && running.values().stream().allMatch(busy -> Collections.disjoint(busy, groups))) {
+      running.put(subject, groups);
+      Threads.start("kvorum-" + node + "-mover", () -> run(subject, job));
+    }
+  }
+
+  private void run(Object subject, Runnable job) {
+    boolean isDone = false;
     try {
-      while (!closed && catalog.isLedHere()) {
-        try {
-          if (!problem.isEmpty()) {
-            String why = problem;
-            change(now -> now.postponing(why));
-            problem = "";
-          }
-          if (!step(catalog.awaitNewest(Deadline.after(TIMEOUT)).orElseThrow())) {
-            return;
-          }
-        } catch (KvException | InvalidArgumentException e) {
-          problem = String.valueOf(e.getMessage());
-          LOG.info("{}: a range is not moved yet: {}", node, problem);
-          Waiting.pause(BACKOFF.nanos(retries++), "while a range was moved");
-        }
-      }
+      job.run();
+      isDone = true;
+    } catch (KvException | InvalidArgumentException e) {
+      noteFailure(String.valueOf(e.getMessage()));
     } catch (IllegalStateException e) {
       if (!closed) { // else a store was closed under it, and the next leader goes on
         throw e;
       }
     } finally {
-      running.set(false);
+      ended(subject, isDone);
     }
   }
 
-  /* False if nothing is left to do. */
-  private boolean step(RouteTable table) {
-    Piece brokenOff = table.brokenOff(recall.hasPassed());
-    if (brokenOff != null) {
-      recall = Deadline.after(REST);
-      recall(table, brokenOff);
-      return true;
+  private void noteFailure(String why) {
+    if (closed) {
+      return;
     }
-    table.groups().forEach(group -> lookAfter(table, group));
-    if (table.wanted().isEmpty()) {
-      return false;
+    LOG.info("{}: a range is not moved yet: {}", node, why);
+    try {
+      change(now -> now.failing(why));
+    } catch (KvException e) {
+      LOG.debug("{}: the catalog does not tell that yet", node, e); // the next failure notes it
     }
-    Wanted wanted = table.wanted().get(0);
-    String to = table.groups().get(wanted.to());
-    for (RouteTable.Part part : table.parts(wanted.keys())) {
-      if (!part.group().equals(to)) {
-        Shard from = led(part.group());
-        KeyRange keys = pieceOf(from, part.keys());
-        StrayKeys.checkMove(led(to), keys, Deadline.after(TIMEOUT));
-        carryOver(table.moving(keys, from.ordinal(), led(to).ordinal(), table.problem()));
-        return true;
-      }
+  }
+
+  private synchronized void ended(Object subject, boolean isDone) {
+    running.remove(subject);
+    if (isDone) {
+      failures.remove(subject);
+    } else {
+      backingOff.add(subject);
+      int retries = failures.merge(subject, 1, Integer::sum) - 1;
+      shards.scheduler().later(BACKOFF.nanos(retries), () -> retry(subject));
     }
-    change(now -> now.without(wanted));
-    return true;
+    dispatch();
+  }
+
+  private synchronized void retry(Object subject) {
+    backingOff.remove(subject);
+    dispatch();
+  }
+
+  private void fulfil(Wanted wish) {
+    change(
+        now -> now.wanted().contains(wish) && isThere(now, wish.keys(), now.nameOf(wish.to())) ? now.without(wish) : now);
+  }
+
+  private void carryOver(Wanted wish, RouteTable.Part part, String target) {
+    Shard from = led(part.group());
+    Shard to = led(target);
+    KeyRange keys = tasks.firstPiece(from, part.keys());
+    StrayKeys.checkMove(to, keys, Deadline.after(TIMEOUT));
+    learnOldest();
+    Piece piece =
+        begin(keys, from.ordinal(), to.ordinal(), now -> now.wanted().contains(wish) && isThere(now, keys, from.name()));
+    if (piece != null) {
+      long since = tasks.migrate(from, piece);
+      end(piece, now -> now.moved(piece, since, this::oldest));
+      untidy.add(from.name());
+    }
   }
 
   /* So that no attempt begins that must fail. */
   private Shard led(String group) {
     Shard shard = shards.get(group);
-    if (shard.leader().isEmpty()) {
-      throw new UnavailableException("group " + group + " has no leader", null);
+    String unused = shard.requireLeader();
+    if (shard.held().stamp() == 0) { // the node that has defined the routes was lost before
+      holdFirst(shards.table(), shard, Deadline.after(TIMEOUT));
     }
     return shard;
   }
 
-  private void carryOver(RouteTable next) {
-    learnOldest(next);
-    checkRoom(next);
-    Piece piece = begun(next);
+  /* It may have been taken. If not, the group that held it holds it for good, and all is open. */
+  private void recall(Piece brokenOff) {
+    RouteTable table = catalog.requireNewest(Deadline.after(TIMEOUT));
+    if (shards.get(table.nameOf(brokenOff.from())).leader().isEmpty()) {
+      String unused = shards.get(table.nameOf(brokenOff.to())).requireLeader(); // it may have taken the keys
+    }
+    learnOldest();
+    Piece piece = begin(brokenOff.keys(), brokenOff.from(), brokenOff.to(), now -> now.pieces().contains(brokenOff));
     if (piece != null) {
-      long since = transfer(piece).run(next.since(piece.keys()));
-      end(piece, now -> now.moved(piece, since, this::oldest));
-      retries = 0;
+      OptionalLong taken = new RangeMigration(shards, table, piece).recall(shards.table().since(piece.keys()));
+      end(piece, now -> taken.isEmpty() ? now.resting(piece) : now.moved(piece, taken.getAsLong(), this::oldest));
     }
   }
 
-  /* Nobody has the keys between the moment in which they are taken and the one in which it is noted. */
+  /*
+   * Null if the catalog no longer asks for it. The number of an attempt is its own: two that go by
+   * one number could both bring the range to its end.
+   */
+  private @Nullable Piece begin(KeyRange keys, int from, int to, Predicate<RouteTable> isWanted) {
+    RouteTable before =
+        catalog.change(
+            now -> {
+              if (!isWanted.test(now)) {
+                return now;
+              }
+              RouteTable next = now.moving(now.attempt(keys, from, to));
+              if (next.pieces().size() > now.pieces().size()) {
+                checkRoom(next);
+              }
+              return next;
+            },
+            Deadline.after(TIMEOUT));
+    return isWanted.test(before) ? before.attempt(keys, from, to) : null;
+  }
+
+  /* No group has the keys between the moment in which they are taken and the one that notes it. */
   private void checkRoom(RouteTable next) {
-    Piece piece = Objects.requireNonNull(next.piece());
-    int bytes = RouteFormat.encode(next.moved(piece, Long.MAX_VALUE, this::oldest)).length;
-    if (bytes > InterpreterLimits.ROUTES_BYTES - ROOM_BYTES) {
+    RouteTable afterwards = next;
+    for (Piece piece : next.pieces()) {
+      afterwards = afterwards.moved(piece, Long.MAX_VALUE, this::oldest);
+    }
+    if (RouteFormat.encode(afterwards).length > InterpreterLimits.ROUTES_BYTES - ROOM_BYTES) {
       throw new UnavailableException(
           "the catalog of routes is full until fewer old timestamps can be read", null);
     }
   }
 
-  /* It may have been taken. If not, the group that held it holds it for good, and all is open. */
-  private void recall(RouteTable table, Piece brokenOff) {
-    List<String> groups = table.groups();
-    if (shards.get(groups.get(brokenOff.from())).leader().isEmpty()) {
-      Object unused = led(groups.get(brokenOff.to())); // it may have taken the keys
-    }
-    learnOldest(table);
-    Piece piece =
-        begun(table.moving(brokenOff.keys(), brokenOff.from(), brokenOff.to(), table.problem()));
-    if (piece != null) {
-      OptionalLong taken = transfer(piece).recall(table.since(piece.keys()));
-      end(
-          piece,
-          now ->
-              taken.isEmpty() ? now.resting() : now.moved(piece, taken.getAsLong(), this::oldest));
-    }
-  }
-
-  /*
-   * Null if another node has begun an attempt by now. Its number is its own: two that go by one number
-   * could both bring the range to its end.
-   */
-  private @Nullable Piece begun(RouteTable next) {
-    try {
-      Piece piece = next.piece();
-      RouteTable now = catalog.replace(next, Deadline.after(TIMEOUT));
-      return piece != null && piece.equals(now.piece()) ? piece : null;
-    } catch (WriteConflictException e) {
-      return null; // others have changed the routes
-    }
-  }
-
-  private RangeMigration transfer(Piece piece) {
-    List<String> groups = shards.table().groups();
-    return new RangeMigration(
-        shards.get(groups.get(piece.from())), shards.get(groups.get(piece.to())), piece);
-  }
-
   private void end(Piece piece, UnaryOperator<RouteTable> end) {
-    change(now -> piece.equals(now.piece()) ? end.apply(now) : now);
+    change(now -> now.pieces().contains(piece) ? end.apply(now) : now);
   }
 
-  /* Whatever others change meanwhile. */
   private void change(UnaryOperator<RouteTable> change) {
-    change(change, () -> Deadline.after(TIMEOUT));
-  }
-
-  private void change(UnaryOperator<RouteTable> change, Supplier<Deadline> ofAttempt) {
-    while (true) {
-      Deadline deadline = ofAttempt.get();
-      RouteTable now = newest(deadline);
-      RouteTable next = change.apply(now);
-      try {
-        if (next != now) {
-          Object unused = catalog.replace(next, deadline);
-        }
-        return;
-      } catch (WriteConflictException e) {
-        Waiting.pause(POLL_NANOS, "while others changed the routes");
-      }
-    }
+    RouteTable unused = catalog.change(change, Deadline.after(TIMEOUT));
   }
 
   private long oldest(int group) {
@@ -379,44 +384,28 @@ final class MigrationScheduler {
   }
 
   /* Before any keys are closed: it may take a while if a group is lost. */
-  private void learnOldest(RouteTable table) {
-    for (int group = 0; group < table.groups().size(); group++) {
-      String name = table.groups().get(group);
-      if (!isResting(name)) {
+  private void learnOldest() {
+    RouteTable table = shards.table();
+    for (String group : table.groups()) {
+      if (!isResting(group)) {
         try {
-          oldest.put(group, shards.get(name).store().minRetainedTs());
+          oldest.put(table.ordinalOf(group), shards.get(group).store().minRetainedTs());
         } catch (UnavailableException e) {
-          rest(name); // what it had can still be read once it is back
+          rest(group); // what it had can still be read once it is back
         }
       }
     }
-  }
-
-  /* As many keys from the start of the range as one attempt should move. */
-  private static KeyRange pieceOf(Shard from, KeyRange range) {
-    Deadline deadline = Deadline.after(TIMEOUT);
-    long ts =
-        Waiting.until(
-            deadline,
-            from.access().timestamps().find(ReadOptions.linearizable(), deadline),
-            UnavailableException::new);
-    try (MvccCursor cursor = from.store().openCursor(range, ts, false)) {
-      long bytes = 0;
-      for (int keys = 0; cursor.next(); keys++) {
-        if (keys > 0 && (keys == PIECE_KEYS || bytes >= PIECE_BYTES)) {
-          return KeyRange.of(range.start(), cursor.key());
-        }
-        bytes += cursor.key().length + cursor.valueLength();
-      }
-    }
-    return range;
   }
 
   // ---- afterwards ----------------------------------------------------------------------------
 
-  private boolean hasLeftovers(RouteTable table, String group) {
+  private boolean isUntidy(RouteTable table, String group) {
+    if (isResting(group)) {
+      return false;
+    }
     try {
-      return !isResting(group) && !leftovers(table, shards.get(group)).isEmpty();
+      Shard shard = shards.get(group);
+      return shard.held().stamp() == 0 || !RangeTasks.leftovers(table, shard).isEmpty();
     } catch (UnavailableException e) {
       rest(group);
       return false;
@@ -432,48 +421,17 @@ final class MigrationScheduler {
     return end != null && !end.hasPassed();
   }
 
-  /* What a group has of ranges that it does not hold, and will not hold again unless they come back. */
-  private static List<KeyRange> leftovers(RouteTable table, Shard shard) {
-    return shard.held().now().stream()
-        .flatMap(held -> held.parts().stream())
-        .filter(MigrationScheduler::isLeftover)
-        .flatMap(left -> table.parts(left.range()).stream())
-        .filter(part -> !part.group().equals(shard.name()) && !table.isOnTheWay(part.keys()))
-        .map(RouteTable.Part::keys)
-        .toList();
-  }
-
-  private static boolean isLeftover(Holdings.Part part) {
-    return part.state() == Holdings.State.GIVEN || part.state() == Holdings.State.RECEIVING;
-  }
-
-  /* A group that refuses it holds up no move of other groups. */
-  private void lookAfter(RouteTable table, String group) {
-    if (isResting(group)) {
-      return;
-    }
+  /* A failure is no problem of a move, and the next look finds the group again. */
+  private void tidy(String group) {
     try {
-      lookAfter(table, shards.get(group));
+      if (shards.get(group).leader().isPresent()) {
+        tasks.tidy(led(group));
+      }
     } catch (KvException | InvalidArgumentException e) {
       LOG.info("{}: group {} keeps moved keys for now: {}", node, group, e.getMessage());
       rest(group);
-    }
-  }
-
-  /*
-   * Deletes what a group has left of ranges that it has handed over. Older reads still find it, so the
-   * deletes come after the moment in which the next group took it. Another attempt that has begun in
-   * the meantime has a higher number than this version of the catalog, and then nothing is deleted.
-   */
-  private static void lookAfter(RouteTable table, Shard shard) {
-    if (shard.leader().isEmpty()) {
-      return;
-    }
-    if (shard.held().stamp() == 0) { // who has defined the routes was lost before
-      holdFirst(table, shard, Deadline.after(TIMEOUT));
-    }
-    for (KeyRange range : leftovers(table, shard)) {
-      RangeMigration.tidy(shard, range, table.version(), table.since(range));
+    } finally {
+      untidy.remove(group);
     }
   }
 }

@@ -73,9 +73,9 @@ final class RangeMigration {
   /** When the range must be open again; null: it is. */
   private @Nullable Deadline open;
 
-  RangeMigration(Shard from, Shard to, RouteTable.Piece piece) {
-    this.from = from;
-    this.to = to;
+  RangeMigration(Shards shards, RouteTable table, RouteTable.Piece piece) {
+    this.from = shards.get(table.nameOf(piece.from()));
+    this.to = shards.get(table.nameOf(piece.to()));
     this.range = piece.keys();
     this.number = piece.number();
   }

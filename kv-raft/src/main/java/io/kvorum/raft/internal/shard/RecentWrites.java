@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import java.util.Set;
+import java.util.Map;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.LogTime;
@@ -70,13 +72,21 @@ final class RecentWrites {
 
   /** Writes of all keys of a range in a second. */
   double in(KeyRange keys) {
+    return within(keys).values().stream().mapToDouble(Double::doubleValue).sum();
+  }
+
+  /** The keys of a range that were written. */
+  Set<byte[]> keysIn(KeyRange keys) {
+    return within(keys).keySet();
+  }
+
+  private Map<byte[], Double> within(KeyRange keys) {
     if (keys.isEmpty()) {
-      return 0;
+      return Map.of();
     }
     byte[] start = keys.start();
     byte[] end = keys.end();
     SortedMap<byte[], Double> found = start == null ? perSecond : perSecond.tailMap(start);
-    found = end == null ? found : found.headMap(end);
-    return found.values().stream().mapToDouble(Double::doubleValue).sum();
+    return end == null ? found : found.headMap(end);
   }
 }

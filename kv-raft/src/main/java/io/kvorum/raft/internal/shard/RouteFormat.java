@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   first   := bytes start  u32 group                          as held
  *   held    := bytes start  u32 group  u64 since               rising; the first at the empty key
  *   former  := range  u32 group  u64 until
- *   wanted  := range  u32 to  i64 number                      below 0: a piece that was broken off
+ *   wanted  := range  u32 to  i64 number                      below 0: a further piece
  *   piece   := range  u32 from  u32 to  u64 number
  *   range   := bytes start  bytes end                          u32 -1: no bound
  *   bytes   := u32 length  u8*
@@ -73,13 +73,18 @@ final class RouteFormat {
         out.writeInt(former.group());
         out.writeLong(former.until());
       }
-      out.writeInt(table.wanted().size());
-      for (Wanted wanted : table.wanted()) {
+      List<Wanted> all = new ArrayList<>(table.wanted());
+      // Release 0.2 takes these for attempts that were broken off.
+      table.pieces().stream()
+          .skip(1)
+          .forEach(more -> all.add(new Wanted(more.keys(), more.to(), -more.number())));
+      out.writeInt(all.size());
+      for (Wanted wanted : all) {
         write(out, wanted.keys());
         out.writeInt(wanted.to());
         out.writeLong(wanted.number());
       }
-      Piece piece = table.piece();
+      Piece piece = table.pieces().isEmpty() ? null : table.pieces().get(0);
       out.writeInt(piece == null ? 0 : 1);
       if (piece != null) {
         write(out, piece.keys());
@@ -140,6 +145,14 @@ final class RouteFormat {
       if (in.hasRemaining() || pieces.size() > 1) {
         throw new StoreCorruptException("the catalog of routes holds what it must not", null);
       }
+      Routes now = RouteTable.routes(held, groups);
+      for (Wanted one : wanted) {
+        if (one.number() < 0) {
+          int from = groups.indexOf(now.parts(one.keys()).get(0).group());
+          pieces.add(new Piece(one.keys(), from, one.to(), -one.number()));
+        }
+      }
+      wanted.removeIf(one -> one.number() < 0);
       return new RouteTable(
           version,
           first,
@@ -147,7 +160,7 @@ final class RouteFormat {
           held,
           formers,
           wanted,
-          pieces.isEmpty() ? null : pieces.get(0),
+          pieces,
           problem,
           splits);
     } catch (BufferUnderflowException e) {

@@ -44,20 +44,14 @@ final class RouteTable {
   record Former(KeyRange keys, int group, long until) {}
 
   /**
-   * Keys that somebody wants in a group.
+   * Keys that are wanted in a group.
    *
-   * @param number the version of the catalog that was the first to say so; below 0: this is a piece
-   *     whose attempt was broken off, and nobody knows yet whether the group has taken it
+   * @param number the version of the catalog that was the first to say so
    */
-  record Wanted(KeyRange keys, int to, long number) {
-
-    boolean isBrokenOff() {
-      return number < 0;
-    }
-  }
+  record Wanted(KeyRange keys, int to, long number) {}
 
   /**
-   * A part of them that is being moved.
+   * An attempt to move some of them. It is under way, or was broken off and has an unknown end.
    *
    * @param number the version of the catalog with which this attempt began
    */
@@ -76,7 +70,7 @@ final class RouteTable {
   private final List<Held> held;
   private final List<Former> formers;
   private final List<Wanted> wanted;
-  private final @Nullable Piece piece;
+  private final List<Piece> pieces;
   private final String problem;
   private final List<byte[]> splits;
   private final Routes routes;
@@ -96,8 +90,7 @@ final class RouteTable {
       List<Held> held,
       List<Former> formers,
       List<Wanted> wanted,
-      @Nullable Piece piece,
-      String problem,
+      List<Piece> pieces, String problem,
       List<byte[]> splits) {
     this.version = version;
     this.first = first;
@@ -105,7 +98,7 @@ final class RouteTable {
     this.held = List.copyOf(held);
     this.formers = List.copyOf(formers);
     this.wanted = List.copyOf(wanted);
-    this.piece = piece;
+    this.pieces = List.copyOf(pieces);
     this.problem = problem;
     this.splits = List.copyOf(splits);
     this.routes = routes(held, groups);
@@ -114,8 +107,7 @@ final class RouteTable {
     }
     formers.forEach(former -> checkGroup(former.group(), groups));
     wanted.forEach(one -> checkGroup(one.to(), groups));
-    if (piece != null) {
-      checkGroup(piece.from(), groups);
+    for (Piece piece : pieces) { checkGroup(piece.from(), groups);
       checkGroup(piece.to(), groups);
     }
     this.lastChange = held.stream().mapToLong(Held::since).max().orElse(0);
@@ -171,7 +163,7 @@ final class RouteTable {
     for (Routes.Part part : routes.parts(KeyRange.all())) {
       held.add(new Held(start(part.range()), groups.indexOf(part.group()), 0));
     }
-    return new RouteTable(0, routes, groups, held, List.of(), List.of(), null, "", List.of());
+    return new RouteTable(0, routes, groups, held, List.of(), List.of(), List.of(), "", List.of());
   }
 
   /** 1 or more once it is stored. */
@@ -187,6 +179,16 @@ final class RouteTable {
     return groups;
   }
 
+  /** The name of the group with an ordinal. */
+  String nameOf(int ordinal) {
+    return groups.get(ordinal);
+  }
+
+  /** The ordinal of a group; -1 if it has none. */
+  int ordinalOf(String group) {
+    return groups.indexOf(group);
+  }
+
   List<Held> held() {
     return held;
   }
@@ -199,9 +201,7 @@ final class RouteTable {
     return wanted;
   }
 
-  @Nullable Piece piece() {
-    return piece;
-  }
+  List<Piece> pieces() { return pieces; }
 
   String problem() {
     return problem;
@@ -321,30 +321,7 @@ final class RouteTable {
    * Whether some keys of a range may be in another group than the one that is said to hold them.
    */
   boolean isOnTheWay(KeyRange range) {
-    return (piece != null && !piece.keys().intersection(range).isEmpty())
-        || brokenOff(range) != null;
-  }
-
-  /**
-   * An attempt that was broken off. How it has ended must be known before anything else is moved;
-   * one that was {@link #postponing postponed} holds up only what is wanted of the same keys.
-   *
-   * @param any also one that holds up nothing now
-   */
-  @Nullable Piece brokenOff(boolean any) {
-    return piece != null || wanted.isEmpty()
-        ? piece
-        : brokenOff(any ? KeyRange.all() : wanted.get(0).keys());
-  }
-
-  private @Nullable Piece brokenOff(KeyRange range) {
-    for (Wanted one : wanted) {
-      if (one.isBrokenOff() && !one.keys().intersection(range).isEmpty()) {
-        int from = heldAt(start(one.keys())).group(); // nobody moves them meanwhile
-        return new Piece(one.keys(), from, one.to(), -one.number());
-      }
-    }
-    return null;
+    return pieces.stream().anyMatch(piece -> !piece.keys().intersection(range).isEmpty());
   }
 
   private Held heldAt(byte[] key) {
@@ -400,7 +377,7 @@ final class RouteTable {
   RouteTable withGroup(String name) {
     List<String> more = new ArrayList<>(groups);
     more.add(name);
-    return new RouteTable(version, first, more, held, formers, wanted, piece, problem, splits);
+    return new RouteTable(version, first, more, held, formers, wanted, pieces, problem, splits);
   }
 
   /** The same with a range that begins at a key; this one if the key is a split already. */
@@ -408,7 +385,7 @@ final class RouteTable {
     NavigableSet<byte[]> all = sorted(splits);
     return all.add(key)
         ? new RouteTable(
-            version, first, groups, held, formers, wanted, piece, problem, List.copyOf(all))
+            version, first, groups, held, formers, wanted, pieces, problem, List.copyOf(all))
         : this;
   }
 
@@ -418,12 +395,11 @@ final class RouteTable {
   RouteTable wanting(KeyRange keys, int to) {
     List<Wanted> all = new ArrayList<>();
     for (Wanted one : wanted) {
-      List<KeyRange> rests = one.isBrokenOff() ? List.of(one.keys()) : without(one.keys(), keys);
-      rests.forEach(rest -> all.add(new Wanted(rest, one.to(), one.number())));
+      without(one.keys(), keys).forEach(rest -> all.add(new Wanted(rest, one.to(), one.number())));
     }
     all.add(new Wanted(keys, to, version + 1));
     List<byte[]> others = splits.stream().filter(split -> !keys.contains(split)).toList();
-    return new RouteTable(version, first, groups, held, formers, all, piece, problem, others);
+    return new RouteTable(version, first, groups, held, formers, all, pieces, problem, others);
   }
 
   /** The same without a wish, which has come true. */
@@ -431,40 +407,35 @@ final class RouteTable {
     List<Wanted> rest = new ArrayList<>(wanted);
     rest.remove(done);
     String left = rest.isEmpty() ? "" : problem;
-    return new RouteTable(version, first, groups, held, formers, rest, piece, left, splits);
+    return new RouteTable(version, first, groups, held, formers, rest, pieces, left, splits);
   }
 
-  /**
-   * The same after the first wish could not come true for now: all others have their turn before
-   * it. A piece that was being moved is noted among them.
-   */
-  RouteTable postponing(String why) {
-    if (wanted.isEmpty() && piece == null) {
-      return this;
-    }
-    List<Wanted> next = new ArrayList<>(wanted);
-    Collections.rotate(next, -1);
-    if (piece != null) {
-      next.add(new Wanted(piece.keys(), piece.to(), -piece.number()));
-    }
-    return new RouteTable(version, first, groups, held, formers, next, null, why, splits);
+  /** The same after an attempt has failed; this one if that is no news. */
+  RouteTable failing(String why) {
+    return why.equals(problem) || (wanted.isEmpty() && pieces.isEmpty())
+        ? this
+        : new RouteTable(version, first, groups, held, formers, wanted, pieces, why, splits);
   }
 
-  /**
-   * The same while a new attempt moves some keys.
-   *
-   * @param why the attempt before has failed; empty: it has not
-   */
-  RouteTable moving(KeyRange keys, int from, int to, String why) {
-    Piece next = new Piece(keys, from, to, version + 1);
-    List<Wanted> others = new ArrayList<>(wanted);
-    others.removeIf(one -> one.isBrokenOff() && one.keys().equals(keys));
-    return new RouteTable(version, first, groups, held, formers, others, next, why, splits);
+  /** The attempt that the next version of the catalog would begin. */
+  Piece attempt(KeyRange keys, int from, int to) {
+    return new Piece(keys, from, to, version + 1);
   }
 
-  /** The same after the piece that was being moved has stayed where it was. */
-  RouteTable resting() {
-    return new RouteTable(version, first, groups, held, formers, wanted, null, problem, splits);
+  /** The same with an attempt, which takes the place of an earlier one for the same keys. */
+  RouteTable moving(Piece piece) {
+    List<Piece> all = new ArrayList<>(besides(piece));
+    all.add(piece);
+    return new RouteTable(version, first, groups, held, formers, wanted, all, problem, splits);
+  }
+
+  /** The same after a piece has stayed where it was. */
+  RouteTable resting(Piece piece) {
+    return new RouteTable(version, first, groups, held, formers, wanted, besides(piece), problem, splits);
+  }
+
+  private List<Piece> besides(Piece piece) {
+    return pieces.stream().filter(other -> !other.keys().equals(piece.keys())).toList();
   }
 
   /**
@@ -497,7 +468,7 @@ final class RouteTable {
     List<Former> readable =
         before.stream().filter(former -> isNeeded(former, before, now, oldest)).toList();
     String left = wanted.size() > 1 ? problem : ""; // it may be that of another wish
-    return new RouteTable(version, first, groups, joined, readable, wanted, null, left, splits);
+    return new RouteTable(version, first, groups, joined, readable, wanted, besides(done), left, splits);
   }
 
   /*

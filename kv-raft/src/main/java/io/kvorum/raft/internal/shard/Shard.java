@@ -106,6 +106,11 @@ record Shard(
     }
   }
 
+  /** The same, for work that must fail at once without a leader. */
+  String requireLeader() {
+    return leader().orElseThrow(() -> new UnavailableException("group " + name + " has no leader", null));
+  }
+
   long lastCommitTs() {
     return access.lastCommitTs();
   }

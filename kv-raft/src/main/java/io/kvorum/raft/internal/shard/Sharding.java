@@ -45,6 +45,7 @@ public final class Sharding {
   private final Function<String, Optional<GroupClient>> replicas;
   private final Shards shards;
   private final ShardRouter router;
+  private final RangeTasks tasks;
   private final MigrationScheduler migrations;
   private final AtomicBoolean looking = new AtomicBoolean();
   private final Scheduler scheduler;
@@ -77,10 +78,16 @@ public final class Sharding {
     this.replicas = replicas;
     this.shards = new Shards(first.router(), catalog, replicas, elsewhere, numbers);
     this.router = new ShardRouter(first.router(), shards, first.watches());
-    this.migrations = new MigrationScheduler(first.server().self(), shards);
+    this.tasks = new RangeTasks(first.server().self(), shards, first.seat().links());
+    this.migrations = new MigrationScheduler(first.server().self(), shards, tasks);
     this.scheduler = scheduler;
     this.threads = threads;
     this.timeout = timeout;
+  }
+
+  /** Has the node answer for the store; before its first group starts. */
+  public void register() {
+    tasks.register(first.dispatcher());
   }
 
   /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
@@ -91,9 +98,7 @@ public final class Sharding {
 
   /* A catalog that comes with a checkpoint is not told; the next look finds it. */
   private void follow() {
-    if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) {
-      migrations.look();
-    }
+    if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) { migrations.dispatch(); }
   }
 
   /* It may wait for other nodes; the next look then comes later. */
@@ -207,7 +212,7 @@ public final class Sharding {
   public void balance(Duration patience) {
     Deadline deadline = Deadline.after(patience);
     Object unused = catalog.awaitNewest(deadline);
-    new Balancing(first.router().group(), shards, migrations, deadline).run();
+    new Balancing(first.router().group(), shards, migrations, tasks, deadline).run();
   }
 
   /** See {@link io.kvorum.raft.KvGroups#ranges}. */
@@ -237,20 +242,14 @@ public final class Sharding {
    */
   public Moment moment(Deadline deadline) {
     while (true) {
-      RouteTable before = newest(deadline);
+      RouteTable before = catalog.requireNewest(deadline);
       long firstTs = find(first.readTimestamps(), deadline);
       long ts = find(shards.globalTimestamps(), deadline);
-      if (newest(deadline).version() == before.version()) {
+      if (catalog.requireNewest(deadline).version() == before.version()) {
         return new Moment(ts, firstTs, new TreeSet<>(before.groups()));
       }
       Waiting.pause(MOVING_NANOS, "while keys were moved");
     }
-  }
-
-  private RouteTable newest(Deadline deadline) {
-    return catalog
-        .awaitNewest(deadline)
-        .orElseThrow(() -> new UnavailableException("no routes are defined", null));
   }
 
   private static long find(TimestampSource timestamps, Deadline deadline) {
@@ -266,10 +265,10 @@ public final class Sharding {
   private static String underWay(RouteTable table) {
     List<String> groups =
         table.wanted().stream()
-            .filter(one -> !one.isBrokenOff())
+            
             .filter(
-                one -> !MigrationScheduler.isThere(table, one.keys(), table.groups().get(one.to())))
-            .map(one -> table.groups().get(one.to()))
+                one -> !MigrationScheduler.isThere(table, one.keys(), table.nameOf(one.to())))
+            .map(one -> table.nameOf(one.to()))
             .distinct()
             .toList();
     if (groups.isEmpty()) {

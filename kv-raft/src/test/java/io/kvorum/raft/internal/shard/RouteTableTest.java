@@ -55,8 +55,8 @@ final class RouteTableTest {
       if (to != from) {
         oldest = random.nextInt(6) == 0 ? Math.max(oldest, random.nextInt(time + 1)) : oldest;
         long watermark = oldest;
-        RouteTable moving = table.moving(range(start, end), from, to, "");
-        table = moving.moved(Objects.requireNonNull(moving.piece()), time + 1, group -> watermark);
+        RouteTable.Piece piece = table.attempt(range(start, end), from, to);
+        table = table.moving(piece).moved(piece, time + 1, group -> watermark);
         table = RouteFormat.decode(time + 1, RouteFormat.encode(table));
         for (int key = start; key < end; key++) {
           now.set(key, to);
@@ -100,9 +100,7 @@ final class RouteTableTest {
             List.of(new RouteTable.Held(new byte[0], 1, 50)),
             List.of(),
             List.of(),
-            null,
-            "",
-            List.of());
+            List.of(), "", List.of());
     assertThatThrownBy(() -> moved.writersAfter(range(0, 1), 49))
         .isInstanceOf(ReadTimestampCompactedException.class);
 
@@ -144,8 +142,7 @@ final class RouteTableTest {
         .extracting(part -> part.keys().end())
         .containsExactly(key(1), key(3), key(6), key(7), key(8), null);
 
-    RouteTable moving = split.wanting(range(7, 8), 0).moving(range(7, 8), 2, 0, "");
-    RouteTable moved = moving.moved(Objects.requireNonNull(moving.piece()), 5, group -> 0);
+    RouteTable moved = split.wanting(range(7, 8), 0).moved(split.attempt(range(7, 8), 2, 0), 5, group -> 0);
     assertThat(stored(3, moved).splits()).containsExactly(key(1), key(8));
   }
 
@@ -166,41 +163,42 @@ final class RouteTableTest {
 
   @Test
   void anAttemptThatFailedHoldsUpItsOwnKeysOnly() {
-    RouteTable both = stored(4, FIRST.wanting(range(0, 3), 1).wanting(range(7, 9), 0));
-    RouteTable failed = stored(6, stored(5, both.moving(range(0, 2), 0, 1, "")).postponing("lost"));
+    RouteTable both = stored(4, FIRST.withGroup("d").wanting(range(0, 3), 1).wanting(range(7, 9), 3));
+    RouteTable.Piece one = both.attempt(range(0, 2), 0, 1);
+    RouteTable failed = stored(6, both.moving(one).failing("lost"));
+    RouteTable.Piece other = failed.attempt(range(7, 8), 2, 3);
+    RouteTable two = stored(7, failed.moving(other));
 
-    assertThat(failed.piece()).isNull();
     assertThat(failed.problem()).isEqualTo("lost");
-    assertThat(failed.wanted().get(0).keys()).isEqualTo(range(7, 9));
-    assertThat(failed.brokenOff(false)).as("what the others wait for").isNull();
+    assertThat(failed.failing("lost")).isSameAs(failed);
     assertThat(failed.isOnTheWay(range(1, 2))).isTrue();
     assertThat(failed.isOnTheWay(range(2, 10))).isFalse();
+    assertThat(two.pieces()).containsExactly(one, other);
+    assertThat(two.wanted()).isEqualTo(both.wanted());
+    assertThat(RouteFormat.encode(two)[0]).as("a format that 0.2 reads").isEqualTo((byte) 2);
+    assertThat(two.moved(other, 5, group -> 0).pieces()).containsExactly(one);
 
-    RouteTable next = stored(7, failed.without(failed.wanted().get(0)));
-    RouteTable.Piece attempt = new RouteTable.Piece(range(0, 2), 0, 1, 5);
-    assertThat(next.brokenOff(false)).isEqualTo(attempt);
-    assertThat(failed.brokenOff(true)).as("what has its turn now and then").isEqualTo(attempt);
-    RouteTable ended = stored(8, next.moving(range(0, 2), 0, 1, "")).resting();
-    assertThat(ended.isOnTheWay(KeyRange.all())).isFalse();
-    assertThat(ended.wanted()).extracting(RouteTable.Wanted::keys).containsExactly(range(0, 3));
+    RouteTable.Piece again = two.attempt(one.keys(), 0, 1);
+    RouteTable recalled = stored(8, two.moving(again));
+    assertThat(recalled.pieces()).containsExactly(other, again);
+    assertThat(recalled.resting(again).isOnTheWay(range(0, 3))).isFalse();
   }
 
   @Test
   void anotherWishForgetsNoAttempt() {
-    RouteTable failed =
-        stored(5, FIRST.wanting(range(0, 3), 1).moving(range(0, 2), 0, 1, "")).postponing("lost");
+    RouteTable.Piece piece = FIRST.attempt(range(0, 2), 0, 1);
+    RouteTable failed = stored(5, FIRST.wanting(range(0, 3), 1).moving(piece));
 
     RouteTable calledOff = stored(6, failed.wanting(range(0, 3), 0));
 
-    assertThat(calledOff.wanted()).hasSize(2);
-    assertThat(calledOff.isOnTheWay(range(0, 1))).isTrue();
-    assertThat(calledOff.brokenOff(false)).isNotNull();
+    assertThat(calledOff.wanted()).hasSize(1);
+    assertThat(calledOff.pieces()).containsExactly(piece);
   }
 
   @Test
   void whatIsCutOrNewerIsRefused() {
     RouteTable table =
-        FIRST.withGroup("d").wanting(range(1, 4), 3).moving(range(1, 2), 0, 3, "it was raining");
+        FIRST.withGroup("d").wanting(range(1, 4), 3).moving(FIRST.attempt(range(1, 2), 0, 3)).failing("it was raining");
     byte[] bytes = RouteFormat.encode(table);
 
     assertThat(RouteFormat.encode(RouteFormat.decode(7, bytes))).isEqualTo(bytes);

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.io.TempDir;
+import io.kvorum.api.KeyValue;
+import org.junit.jupiter.api.Test;
+import io.kvorum.api.KeyRange;
+import java.util.List;
+import io.kvorum.testkit.StableLeader;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.api.Routes;
+import io.kvorum.raft.KvGroups;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.raft.PlantedCommands;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Timeout;
+import java.time.Duration;
+import io.kvorum.api.Mutation;
+import org.junit.jupiter.api.Tag;
+import io.kvorum.api.ReplicatedKv;
+import java.util.concurrent.TimeUnit;
+
+/** The groups live on n1, and n2 leads the catalog. */
+@Timeout(180)
+@Tag("slow")
+final class MovesAtTheSourceTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final KeyRange OF_A = KeyRange.prefix(bytes("a"));
+  private static final KeyRange OF_C = KeyRange.prefix(bytes("c"));
+
+  private final CompletableFuture<List<String>> movers = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+
+  @Test
+  void theLeaderOfTheSourceMovesAndOtherGroupsDoNotWait(@TempDir Path dir) throws Exception {
+    try (LocalCluster cluster =
+        LocalCluster.start(
+            dir,
+            2,
+            node -> {
+              StableLeader.settings(node);
+              PlantedCommands.into(node, () -> this::holdUp);
+            })) {
+      cluster.awaitLeader().transferLeadership("n2", PATIENCE);
+      for (String group : List.of("a", "b", "c", "d")) {
+        var unused = cluster.node("n1").groups().add(group, "n1=" + cluster.address("n1")).awaitLeader(PATIENCE);
+      }
+      KvGroups groups = cluster.node("n2").groups();
+      groups.route(Routes.all("a").from(bytes("c"), "c"));
+      ReplicatedKv kv = groups.sharded();
+      kv.write(List.of(Mutation.put(bytes("a"), bytes("1")), Mutation.put(bytes("c"), bytes("2"))));
+
+      CompletableFuture<Void> slow = CompletableFuture.runAsync(() -> groups.move(OF_A, "b", PATIENCE));
+      try {
+        assertThat(movers.get(60, TimeUnit.SECONDS)).containsExactly("kvorum-n1-mover");
+        groups.move(OF_C, "d", PATIENCE);
+        assertThat(groups.routes().orElseThrow().groupOf(bytes("a"))).isEqualTo("a");
+        assertThat(groups.underWay()).startsWith("keys are moving to b");
+      } finally {
+        goesOn.complete(true);
+      }
+      slow.join();
+
+      groups.balance(PATIENCE);
+      assertThat(kv.scan(KeyRange.all(), 9)).extracting(KeyValue::value).containsExactly(bytes("1"), bytes("2"));
+    }
+  }
+
+  /* The first step of the move to b. */
+  private Request holdUp(Request request) {
+    if (request instanceof Request.HandOver step
+        && step.step() == Request.HandOver.Step.RECEIVE
+        && step.ranges().contains(OF_A)) {
+      movers.complete(threadsThatMove());
+      boolean unused = goesOn.join();
+    }
+    return request;
+  }
+
+  private static List<String> threadsThatMove() {
+    return Thread.getAllStackTraces().entrySet().stream()
+        .filter(thread -> Stream.of(thread.getValue()).anyMatch(frame -> frame.getClassName().endsWith(".RangeMigration")))
+        .map(thread -> thread.getKey().getName())
+        .toList();
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+}
