@@ -74,9 +74,8 @@ import org.slf4j.LoggerFactory;
 public final class KvGroups {
 
   private static final Logger LOG = LoggerFactory.getLogger(KvGroups.class);
-  private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
-
-  private final Host host;
+  
+private final Host host;
   private final RaftPort port;
   private final Replica first;
 
@@ -99,10 +98,7 @@ public final class KvGroups {
             first,
             host.directory().root(),
             this::openSmall,
-            name ->
-                replica(name)
-                    .filter(own -> !own.getsData() && !isMoving(name))
-                    .map(own -> own.router().group()),
+            name -> answering(name).map(own -> own.router().group()),
             this::elsewhere,
             name -> host.settings().groupId(name).getMostSignificantBits(),
             host.scheduler(),
@@ -451,6 +447,11 @@ public final class KvGroups {
         : Optional.of(group.replica());
   }
 
+  /* Empty also while the replica comes or goes. */
+  private Optional<Replica> answering(String name) {
+    return replica(name).filter(own -> !own.getsData() && !isMoving(name));
+  }
+
   private RemoteGroup elsewhere(String name) {
     NodeSettings settings = host.settings();
     ClientContext context =
@@ -668,25 +669,24 @@ public final class KvGroups {
    * Adds to a folder what is needed to restore all groups of {@link #sharded} together, as they
    * were at one moment after this call; with {@link KvNode.Builder#restore(Path)}, a node gets all
    * of them back. It holds what has changed since the last call with the folder; once a day, all is
-   * copied again, but files that are the same are shared. This node must have a replica of each
-   * group. What the first group holds is of a moment just before. Groups without routes are left
+   * copied again, but files that are the same are shared. A group of other nodes is copied from one of them. What the first group holds is of a moment just before. Groups without routes are left
    * out, with a warning: use {@link KvGroup#backup} for each.
    *
    * @return the time of that moment
-   * @throws InvalidArgumentException if a group has no replica here, or no routes are defined
+   * @throws InvalidArgumentException if no routes are defined, or a group of other nodes runs release 0.2
    * @throws io.kvorum.api.StoreLockedException if the folder is in use
    * @throws KvException if it cannot be written
    */
   public Instant backup(Path folder) {
     ArgumentChecks.notNull(folder, "folder");
     first.state().serving().check();
-    return GroupsArchiver.once(host.id(), kept(), folder, Duration.ofDays(1));
+    return GroupsArchiver.once(host.id(), kept(), folder);
   }
 
   /**
    * Keeps every commit of all groups of {@link #sharded} in a folder, until this node or the result
    * is closed. Once a minute and at the close there is a moment more to which {@link
-   * KvNode.Builder#restore(Path, Instant)} can go. This node must have a replica of each group.
+   * KvNode.Builder#restore(Path, Instant)} can go. A group of other nodes is copied from one of them.
    *
    * @param every time between two backups of everything, 1 minute or more; a restore carries out
    *     the commits since the last one
@@ -700,9 +700,10 @@ public final class KvGroups {
     return kept;
   }
 
-  private GroupsArchiver.Groups kept() {
+  /** The groups as a new backup sees them. */
+  KeptGroups kept() {
     return new KeptGroups(
-        first, this::replica, groups.keySet(), sharding, host.settings().requestTimeout());
+        first, this::answering, groups.keySet(), sharding, host.settings().requestTimeout());
   }
 
   /** Finds moments of all groups, for clients. */
@@ -743,13 +744,6 @@ public final class KvGroups {
   }
 
   static void checkName(String name) {
-    ArgumentChecks.notNull(name, "name");
-    if (!NAME.matcher(name).matches()) {
-      throw new InvalidArgumentException(
-          "group name \""
-              + name
-              + "\" is invalid: 1 to 64 lower-case letters, digits, '-', '_' and '.' are allowed,"
-              + " and the first is a letter or a digit");
-    }
+    GroupFolder.checkName(name);
   }
 }

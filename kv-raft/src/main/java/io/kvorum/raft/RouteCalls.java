@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
+import java.util.Collection;
+import io.kvorum.raft.internal.backup.Moment;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
 import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
@@ -21,7 +24,8 @@ final class RouteCalls {
         KindCase.CLUSTER_STATUS,
         threads,
         call -> ResultProto.newBuilder().putAllFacts(groups.cluster().status().lines()));
-    dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
+    dispatcher.onCall(KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment()));
+dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
     dispatcher.onCall(
         KindCase.MOVE,
         threads,
@@ -57,6 +61,19 @@ final class RouteCalls {
       range.leader().ifPresent(shown::setLeader);
       result.addRanges(shown);
     }
+    return result;
+  }
+
+private static ResultProto.Builder moment(KeptGroups groups, boolean isWanted) {
+    ResultProto.Builder result = ResultProto.newBuilder();
+    Collection<String> routed = groups.routed();
+    if (isWanted) {
+      Moment moment = groups.moment(Deadline.after(groups.timeout()));
+      result.setTimestamp(moment.ts()).setOldest(moment.firstTs());
+      routed = moment.groups();
+    }
+    groups.hosted().forEach(name -> result.putFacts(name, ""));
+    routed.forEach(name -> result.putFacts(name, "routes"));
     return result;
   }
 }

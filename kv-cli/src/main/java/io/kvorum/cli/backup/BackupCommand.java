@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
+import io.kvorum.cli.entries.InvalidInputException;
+import java.time.Instant;
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TlsFiles;
@@ -42,6 +44,9 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Mixin private GroupOption group = new GroupOption();
 
+  @Option(names = "--sharded", description = "back up all groups that have routes, at one moment")
+  private boolean sharded;
+
   @Mixin private TlsFiles tls = new TlsFiles();
 
   @Option(names = "--json", description = "print the result as JSON")
@@ -54,8 +59,19 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (sharded && group.name() != null) {
+      throw new InvalidInputException("--sharded is for all groups: leave out --group");
+    }
     Terminal terminal = Terminal.of(spec);
     try (RunningMember member = RunningMember.reach(addresses, tls.dialling(), group.name())) {
+      if (sharded) {
+        Instant moment = member.backupAll(folder);
+        terminal.print(
+            json
+                ? new JsonObject().put("path", folder.toString()).put("time", moment.toString()).toString()
+                : folder + " holds all groups as of " + moment);
+        return 0;
+      }
       Backup backup = member.replica().backup(folder);
       terminal.print(line(backup, json));
       List<byte[]> lost = backup.lostKeys();

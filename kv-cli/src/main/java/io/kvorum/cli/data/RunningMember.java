@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
+import java.nio.file.Path;
+import java.time.Instant;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValue;
@@ -73,6 +75,11 @@ public final class RunningMember implements KeySpace {
   /** The member. */
   public RemoteReplica replica() {
     return replica;
+  }
+
+  /** Brings a folder of all groups up to date; returns its newest moment. */
+  public Instant backupAll(Path folder) {
+    return cluster.backupAll(folder);
   }
 
   private synchronized ReplicatedKv kv() {

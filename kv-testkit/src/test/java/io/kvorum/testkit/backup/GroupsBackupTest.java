@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.testkit.StableLeader;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
@@ -385,20 +386,46 @@ class GroupsBackupTest {
   }
 
   @Test
-  void itNeedsAReplicaOfEachGroup() {
-    try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 2)) {
-      KvNode node = cluster.awaitLeader();
-      KvNode other = cluster.awaitFollower();
-      String unused =
-          node.groups()
-              .add("a", node.id() + "=" + cluster.address(node.id()))
-              .awaitLeader(PATIENCE);
-      node.groups().route(Routes.all("a"));
-      await().atMost(PATIENCE).until(() -> !other.groups().ranges().isEmpty());
-      assertThatThrownBy(() -> other.groups().backup(backups))
-          .isInstanceOf(InvalidArgumentException.class)
-          .hasMessageContaining("join(\"a\")");
-      assertThat(node.groups().backup(backups)).isNotNull();
+  void noNodeNeedsEveryGroup() throws IOException {
+    byte[] large = new byte[5 << 20]; // two parts beside the log
+    new Random(seed).nextBytes(large);
+    try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 2, StableLeader::settings)) {
+      KvNode node = cluster.node("n1");
+      KvNode other = cluster.node("n2");
+      var unused = node.groups().add("a", "n1=" + cluster.address("n1")).awaitLeader(PATIENCE);
+      unused = other.groups().add("b", "n2=" + cluster.address("n2")).awaitLeader(PATIENCE);
+      node.groups().route(Routes.all("a").from(bytes("h"), "b"));
+      ReplicatedKv kv = other.groups().sharded();
+      for (int i = 0; i < ACCOUNTS; i++) {
+        kv.put(account(i), bytes(String.valueOf(EACH)));
+      }
+      kv.putStream(bytes("~copied"), new ByteArrayInputStream(large));
+
+      try (GroupsBackup kept = node.groups().keepBackups(backups, Duration.ofDays(1))) {
+        await().atMost(PATIENCE).until(() -> kept.reached().isPresent());
+        large[0]++;
+        kv.putStream(bytes("~logged"), new ByteArrayInputStream(large));
+      }
+      Random random = new Random(seed);
+      for (int i = 0; i < 20; i++) {
+        transfer(kv, random);
+      }
+      kv.put(bytes("~last"), bytes("1"));
+      Instant unusedMoment = other.groups().backup(backups); // each group from the other side
+    }
+
+    assertThat(BackupFolder.verify(backups).problems()).isEmpty();
+    assertThat(BackupFolder.list(backups.resolve("groups/b"))).as("the log has gone on").hasSize(1);
+    try (KvNode node = restored(0, Instant.now()).start()) {
+      ReplicatedKv kv = node.groups().sharded().withTimeout(PATIENCE);
+      assertThat(sum(kv.scan(KeyRange.of(null, bytes("~")), 100))).isEqualTo(ACCOUNTS * EACH);
+      assertThat(kv.get(bytes("~last"))).isEqualTo(bytes("1"));
+      for (String key : List.of("~logged", "~copied")) {
+        try (LargeValue value = kv.openStream(bytes(key))) {
+          assertThat(value.readAllBytes()).isEqualTo(large);
+        }
+        large[0]--;
+      }
     }
   }
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import java.util.concurrent.CompletableFuture;
+import io.kvorum.api.UnavailableException;
+import java.util.function.Consumer;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
@@ -35,13 +38,16 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /** What backups are taken from: the checkpoints and the log of a replica that runs. Thread-safe. */
-public final class BackupSource {
+public final class BackupSource implements LogSource {
 
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration PART_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(3);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final String HOLDER = "a backup";
+  /** Well below the time after which an unanswered request ends a connection between nodes. */
+private static final long ANSWER_SECONDS = 3;
+
+private static final String HOLDER = "a backup";
 
   private final KvStateMachine stateMachine;
   private final RaftLog log;
@@ -80,16 +86,16 @@ public final class BackupSource {
     this.readers = readers;
   }
 
-  Cancellation closing() {
+  @Override public Cancellation closing() {
     return closing;
   }
 
-  boolean isReady() {
+  @Override public boolean isReady() {
     return isReady.getAsBoolean();
   }
 
   /** The first call waits briefly for a new group's id. During a rolling upgrade there is none. */
-  Lineage lineage() {
+  @Override public Lineage lineage() {
     Deadline deadline = Deadline.after(HISTORY_TIMEOUT);
     Lineage lineage = Lineage.of(store);
     while (lineage.current().isEmpty()
@@ -104,7 +110,7 @@ public final class BackupSource {
   }
 
   /** Holds a checkpoint of everything that this replica has applied by now. */
-  HeldCheckpoint checkpoint() {
+  private HeldCheckpoint checkpoint() {
     Lineage unusedLineage = lineage();
     try {
       LogPosition unused = stateMachine.checkpoint(CHECKPOINT_TIMEOUT).join();
@@ -114,14 +120,14 @@ public final class BackupSource {
           ? known
           : new KvException("no checkpoint was taken for a backup", cause);
     }
-    HeldCheckpoint held = hold();
+    HeldCheckpoint held = stateMachine.holdCheckpoint(HOLDER);
     if (held == null) {
       throw new IllegalStateException("the checkpoint that was taken is gone");
     }
     return held;
   }
 
-  /** As {@link #checkpoint}, to be copied. */
+  @Override
   public CheckpointExport.Source open() {
     BlobReaders.Reader reader = readers.begin(); // before: what it refers to stays
     try {
@@ -132,14 +138,60 @@ public final class BackupSource {
     }
   }
 
-  /** From now on no part of a large value is deleted here, until the result is closed. */
-  BlobReaders.Reader read() {
-    return readers.begin();
+  @Override
+  public CheckpointExport.Source open(Consumer<Hold> behind) {
+    BlobReaders.Reader reader = readers.begin(); // before: what it refers to stays
+    try {
+      behind.accept(new Held(checkpoint()));
+      // Held once more: the first hold stays, for the log behind it.
+      return source(Objects.requireNonNull(stateMachine.holdCheckpoint(HOLDER)), reader);
+    } catch (RuntimeException | Error e) {
+      reader.close();
+      throw e;
+    }
   }
 
-  /** The newest checkpoint, to be copied; there must be one. */
-  CheckpointExport.Source newest() {
-    return source(Objects.requireNonNull(hold(), "a checkpoint"), readers.begin());
+  /**
+   * Asks for a checkpoint at or above an index, and waits a few seconds for it.
+   *
+   * @return whether it is there
+   */
+  public boolean awaitCheckpoint(long index) {
+    if (!hasCheckpoint(index)) {
+      CompletableFuture<LogPosition> taken = stateMachine.checkpoint(CHECKPOINT_TIMEOUT);
+      if (Waiting.untilDone(taken, ANSWER_SECONDS)) {
+        LogPosition unused = Waiting.until(Deadline.passed(), taken, UnavailableException::new);
+      }
+    }
+    return hasCheckpoint(index);
+  }
+
+  private boolean hasCheckpoint(long index) {
+    try (HeldCheckpoint newest = stateMachine.holdCheckpoint(HOLDER)) {
+      return newest != null && newest.snapshot().getIndex() >= index;
+    }
+  }
+
+  /** The newest checkpoint, to be copied. */
+  public CheckpointExport.Source newest() {
+    HeldCheckpoint held = stateMachine.holdCheckpoint(HOLDER);
+    if (held == null) {
+      throw new UnavailableException("the replica has no checkpoint yet", null);
+    }
+    return source(held, readers.begin());
+  }
+
+  private record Held(HeldCheckpoint checkpoint) implements Hold {
+
+    @Override
+    public void reached(long index) {
+      checkpoint.reached(index);
+    }
+
+    @Override
+    public void close() {
+      checkpoint.close();
+    }
   }
 
   private CheckpointExport.Source source(HeldCheckpoint held, BlobReaders.Reader reader) {
@@ -179,27 +231,29 @@ public final class BackupSource {
     }
   }
 
-  /** The bytes of a part of a large value; none if no replica has them. */
+  @Override public
   InputStream open(Blob part) {
     return new ByteArrayInputStream(
         parts.find(part, Deadline.after(PART_TIMEOUT)).orElse(new byte[0]));
   }
 
-  /** Holds the newest checkpoint, and the log behind it; null if there is none. */
-  @Nullable HeldCheckpoint hold() {
-    return stateMachine.holdCheckpoint(HOLDER);
+  @Override
+  public @Nullable Hold hold() {
+    HeldCheckpoint held = stateMachine.holdCheckpoint(HOLDER);
+    return held == null ? null : new Held(held);
   }
 
-  Commit applied() {
+  @Override
+  public Commit applied() {
     return applied.get();
   }
 
-  /** Whether the log still has this entry, of this term. */
+  @Override public
   boolean holds(LogPosition position) {
     return log.contains(TermIndex.valueOf(position.term(), position.index()));
   }
 
-  /** An entry of the log; null if the log does not have it any more. */
+  @Override public
   LogReplay.@Nullable Entry entry(long index) throws IOException {
     LogEntryProto entry = log.get(index);
     return entry == null ? null : LogReplay.Entry.of(entry);

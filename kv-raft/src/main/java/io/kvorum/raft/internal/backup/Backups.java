@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
@@ -21,7 +22,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Takes the backups of a replica that runs. Thread-safe. */
-public final class Backups implements AutoCloseable {
+public final class Backups implements Archivable, AutoCloseable {
 
   private static final Duration SHORTEST = Duration.ofMinutes(1);
 
@@ -75,8 +76,18 @@ public final class Backups implements AutoCloseable {
     return keep(folder, every, this::restores);
   }
 
-  /** The same; {@code whenKept} hears of each time whose state the folder restores. */
-  LogArchiver keep(Path folder, Duration every, Consumer<Instant> whenKept) {
+  @Override
+  public LogArchiver archive(Path folder, Duration every) {
+    return keep(folder, every, time -> {}); // only a moment of all groups restores
+  }
+
+  @Override
+  public Commit applied() {
+    return source.applied();
+  }
+
+  /* whenKept hears of each time whose state the folder restores. */
+  private LogArchiver keep(Path folder, Duration every, Consumer<Instant> whenKept) {
     ArgumentChecks.notNull(folder, "folder");
     checkInterval(every);
     FolderOwner.checkKind(folder, false);
@@ -95,14 +106,14 @@ public final class Backups implements AutoCloseable {
         .map(age -> age.isNegative() ? Duration.ZERO : age);
   }
 
-  /** From now on there is an age, even if no backup ever succeeds. */
+  @Override public
   synchronized void expect() {
     if (firstKept == null) {
       firstKept = Ticker.SYSTEM.now();
     }
   }
 
-  /** The state that the group had at this time can be restored. */
+  @Override public
   synchronized void restores(Instant time) {
     Instant before = restorable;
     restorable = before == null || time.isAfter(before) ? time : before;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import java.util.HashMap;
+import io.kvorum.api.Commit;
+import java.util.List;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
@@ -33,18 +36,14 @@ import org.slf4j.LoggerFactory;
 /** Copies the logs of all groups into one folder, and notes common moments. Thread-safe. */
 public final class GroupsArchiver extends GroupsBackup {
 
-  /** The groups of a store, as the node that keeps them sees them. */
+  /** The groups of a store, as the process that keeps them sees them. */
   public interface Groups {
 
     /** What the first group of the node is kept from. */
-    Backups first();
+    Archivable first();
 
-    /**
-     * What each group with routes is kept from, by name.
-     *
-     * @throws KvException if one of them has no replica here
-     */
-    Map<String, Backups> sources();
+    /** What each further group with routes is kept from, by name; the same while that works. */
+Map<String, Archivable> sources();
 
     /** The names of all further groups that have a replica here, with routes or without. */
     Set<String> hosted();
@@ -59,14 +58,9 @@ public final class GroupsArchiver extends GroupsBackup {
      */
     Moment moment(Deadline deadline);
 
-    /**
-     * Waits until the replica of a group has applied everything up to a timestamp. The first group
-     * has the empty name.
-     */
-    LogPosition awaitApplied(String group, long ts, Deadline deadline);
-  }
+    }
 
-  private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
+private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
 
   private static final long MOMENT_MILLIS = TimeUnit.MINUTES.toMillis(1);
   private static final long AGAIN_MILLIS = 5_000;
@@ -84,7 +78,7 @@ public final class GroupsArchiver extends GroupsBackup {
   private final Progress progress;
 
   // Of one thread.
-  private Map<String, Backups> sources = Map.of();
+  private Map<String, Archivable> sources = Map.of(); // the first group has the empty name
   private SortedSet<String> omitted = new TreeSet<>();
 
   private volatile @Nullable Instant reached;
@@ -119,10 +113,8 @@ public final class GroupsArchiver extends GroupsBackup {
     return backup;
   }
 
-  /** Brings the folder to a moment that is later than this call, durably on return. */
-  public static Instant once(String node, Groups groups, Path folder, Duration every) {
-    FolderOwner.checkKind(folder, true);
-    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, one -> {});
+  /** Brings the folder to a moment that is later than this call, durably on return. Once a day it copies everything. */
+  public static Instant once(String node, Groups groups, Path folder) { FolderOwner.checkKind(folder, true); GroupsArchiver backup = new GroupsArchiver(node, groups, folder, Duration.ofDays(1), one -> {});
     try {
       Instant moment = backup.follow();
       backup.awaitBackups();
@@ -201,12 +193,19 @@ public final class GroupsArchiver extends GroupsBackup {
   /* A group that has got keys since the last time has to be kept before the moment. */
   private Instant follow() throws IOException {
     while (true) {
-      sources = groups.sources();
+      Map<String, Archivable> next = new HashMap<>(groups.sources());
+      next.put("", groups.first());
+      for (String name : List.copyOf(kept.keySet())) {
+        if (!Objects.equals(next.get(name), sources.get(name))) { // its replica has come or gone
+          Objects.requireNonNull(kept.remove(name)).close();
+        }
+      }
+      sources = next;
       // The first group comes first: it finds out whether the folder is that of another store.
-      keepGroup("", groups.first(), Moment.ofFirst(folder));
+      keepGroup("", Moment.ofFirst(folder));
       await("", LogPosition.NONE, this::isClosing);
-      sources.forEach((name, source) -> keepGroup(name, source, Moment.of(folder, name)));
-      sources.keySet().forEach(name -> await(name, LogPosition.NONE, this::isClosing));
+      next.keySet().forEach(name -> keepGroup(name, Moment.of(folder, name)));
+      next.keySet().forEach(name -> await(name, LogPosition.NONE, this::isClosing));
       Optional<Instant> noted = noteMoment(() -> Deadline.after(groups.timeout()), this::isClosing);
       if (noted.isPresent()) {
         return noted.get();
@@ -214,9 +213,22 @@ public final class GroupsArchiver extends GroupsBackup {
     }
   }
 
-  private void keepGroup(String name, Backups source, Path own) {
+  private void keepGroup(String name, Path own) {
     if (!kept.containsKey(name)) {
-      kept.put(name, source.keep(own, every, time -> {})); // only a moment restores
+      kept.put(name, Objects.requireNonNull(sources.get(name)).archive(own, every));
+    }
+  }
+
+  /* A position at which a group has applied everything up to a timestamp. */
+  private LogPosition awaitApplied(String name, long ts, Deadline deadline) {
+    while (true) {
+      Commit applied = Objects.requireNonNull(sources.get(name)).applied();
+      if (applied.timestamp() >= ts) {
+        return applied.position();
+      } else if (deadline.hasPassed()) {
+        throw new UnavailableException("a replica has not come to the moment of all groups", null);
+      }
+      Waiting.pause(POLL_NANOS, "while the groups were kept");
     }
   }
 
@@ -228,9 +240,9 @@ public final class GroupsArchiver extends GroupsBackup {
     if (!kept.containsKey("") || !kept.keySet().containsAll(moment.groups())) {
       return Optional.empty();
     }
-    await("", groups.awaitApplied("", moment.firstTs(), deadline.get()), cancel);
+    await("", awaitApplied("", moment.firstTs(), deadline.get()), cancel);
     for (String name : moment.groups()) {
-      await(name, groups.awaitApplied(name, moment.ts(), deadline.get()), cancel);
+      await(name, awaitApplied(name, moment.ts(), deadline.get()), cancel);
     }
     findOmitted(moment);
     progress.step();
@@ -239,7 +251,7 @@ public final class GroupsArchiver extends GroupsBackup {
     } finally {
       progress.pause();
     }
-    groups.first().restores(now);
+    
     sources.values().forEach(source -> source.restores(now));
     return Optional.of(CommitTimes.time(moment.ts()));
   }

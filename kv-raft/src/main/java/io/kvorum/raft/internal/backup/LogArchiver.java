@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
@@ -40,7 +41,7 @@ public final class LogArchiver extends ContinuousBackup {
   private static final long AGAIN_MILLIS = 5_000;
 
   private final String replica;
-  private final BackupSource source;
+  private final LogSource source;
   private final Path folder;
   private final RegularBackups regular;
   private final Progress progress;
@@ -55,11 +56,11 @@ public final class LogArchiver extends ContinuousBackup {
   // Of the thread.
   private @Nullable DirectoryLock lock;
   private @Nullable KeptLog log;
-  private @Nullable HeldCheckpoint held;
+  private LogSource.@Nullable Hold held;
 
   LogArchiver(
       String replica,
-      BackupSource source,
+      LogSource source,
       Path folder,
       Duration every,
       Consumer<Instant> whenKept,
@@ -72,6 +73,14 @@ public final class LogArchiver extends ContinuousBackup {
     this.whenKept = whenKept;
     this.whenClosed = whenClosed;
     this.worker = new Worker("kvorum-" + replica + "-backup", this::run);
+  }
+
+  /** Begins to keep a group of other nodes, as one of all groups. */
+  public static LogArchiver ofRemote(String node, LogSource source, Path folder, Duration every) {
+    FolderOwner.checkKind(folder, false);
+    LogArchiver kept = new LogArchiver(node, source, folder, every, time -> {}, one -> {});
+    kept.start();
+    return kept;
   }
 
   void start() {
@@ -171,7 +180,7 @@ public final class LogArchiver extends ContinuousBackup {
     Commit end = current.run().end();
     whenKept.accept(isCurrent ? now : CommitTimes.time(end.timestamp()));
     reached = end.position();
-    HeldCheckpoint behind = held;
+    LogSource.Hold behind = held;
     if (behind != null) {
       behind.reached(end.position().index());
     }
@@ -272,20 +281,19 @@ public final class LogArchiver extends ContinuousBackup {
   private KeptLog beginAnew() throws IOException {
     closeLog();
     regular.breakOff();
-    HeldCheckpoint before = held;
-    try (BlobReaders.Reader reader = source.read()) { // before: what it refers to stays
-      progress.pause();
-      held = source.checkpoint();
-      progress.step();
-      if (before != null) {
-        before.close();
-      }
-      // Held once more: the first hold stays, for the log behind it.
-      Backup backup = Backups.write(source.newest(), folder, stepping(this::isBrokenOff));
-      regular.found(0);
-      KeptLog begun = KeptLog.begin(folder, BackupNote.read(backup.path()));
-      log = begun;
-      return begun;
+    progress.pause();
+    CheckpointExport.Source checkpoint = source.open(this::holdInstead);
+    progress.step();
+    Backup backup = Backups.write(checkpoint, folder, stepping(this::isBrokenOff));
+    regular.found(0);
+    KeptLog begun = KeptLog.begin(folder, BackupNote.read(backup.path()));
+    log = begun;
+    return begun;
+  }
+
+  private void holdInstead(LogSource.Hold later) {
+    try (LogSource.Hold before = held) {
+      held = later;
     }
   }
 
@@ -308,7 +316,7 @@ public final class LogArchiver extends ContinuousBackup {
   private void letGo() {
     try (DirectoryLock folderLock = lock;
         KeptLog writer = log;
-        HeldCheckpoint checkpoint = held) {
+        LogSource.Hold checkpoint = held) {
       // Closed in turn.
     } catch (IOException | RuntimeException e) {
       LOG.debug("{}: closing {}", replica, folder, e);

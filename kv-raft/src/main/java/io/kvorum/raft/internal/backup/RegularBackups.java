@@ -30,7 +30,7 @@ final class RegularBackups {
   private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final String replica;
-  private final BackupSource source;
+  private final LogSource source;
   private final Path folder;
   private final long everyNanos;
   private final Cancellation cancel;
@@ -45,7 +45,7 @@ final class RegularBackups {
   private @Nullable Thread writer;
 
   RegularBackups(
-      String replica, BackupSource source, Path folder, Duration every, Cancellation cancel) {
+      String replica, LogSource source, Path folder, Duration every, Cancellation cancel) {
     this.replica = replica;
     this.source = source;
     this.folder = folder;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.store.ArgumentChecks;
+import java.util.regex.Pattern;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.raft.internal.member.StoredMembers;
 import io.kvorum.store.DurableFiles;
@@ -36,6 +39,19 @@ public record GroupFolder(String name, Path path) {
   private static final String DELETING = "deleting";
 
   private static final String GROUPS = "groups";
+  private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
+
+  /** Refuses a name that no further group can have. */
+  public static void checkName(String name) {
+    ArgumentChecks.notNull(name, "name");
+    if (!NAME.matcher(name).matches()) {
+      throw new InvalidArgumentException(
+          "group name \""
+              + name
+              + "\" is invalid: 1 to 64 lower-case letters, digits, '-', '_' and '.' are allowed,"
+              + " and the first is a letter or a digit");
+    }
+  }
 
   /** The folder of a group, there or not. */
   public static GroupFolder of(DataDirectory node, String name) {

@@ -10,11 +10,13 @@ final class RemoteCopy implements CheckpointExport.Source {
   private final RemoteReplica replica;
   private final long number;
   private final byte[] manifest;
+private final Runnable eachPart;
 
-  RemoteCopy(RemoteReplica replica, long number, byte[] manifest) {
+  RemoteCopy(RemoteReplica replica, long number, byte[] manifest, Runnable eachPart) {
     this.replica = replica;
     this.number = number;
     this.manifest = manifest;
+this.eachPart = eachPart;
   }
 
   @Override
@@ -24,7 +26,7 @@ final class RemoteCopy implements CheckpointExport.Source {
 
   @Override
   public InputStream open(String path) {
-    return new PagedStream(offset -> replica.part(number, path, offset), () -> {});
+    return new PagedStream(offset -> { eachPart.run(); return replica.part(number, path, offset); }, () -> {});
   }
 
   @Override

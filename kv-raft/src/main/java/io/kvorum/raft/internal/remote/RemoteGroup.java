@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
+import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
@@ -447,6 +448,19 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   @Override
   public long millis() {
     return context.millis().getAsLong();
+  }
+
+  /** The checkpoints and the log of the group, for one backup. */
+  public Archivable log() {
+    return new RemoteLog(context.id(), this::currentMember, serving::isClosing);
+  }
+
+  /* One that has just caught up with the group. */
+  private RemoteReplica currentMember() {
+    Deadline deadline = Deadline.after(READ);
+    CompletableFuture<Failover.Answered> read =
+        members.read(CallProto.Builder::setTimestamp, ReadProto.newBuilder(), deadline);
+    return new RemoteReplica(Waiting.until(deadline, read, UnavailableException::new).member(), links);
   }
 
   /** Waits until the feature level of the group is known here. */

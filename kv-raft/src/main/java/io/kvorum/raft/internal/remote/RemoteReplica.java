@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
@@ -88,7 +90,7 @@ public final class RemoteReplica {
   /** A new checkpoint of the replica. */
   public CheckpointExport.Source checkpoint() {
     ResultProto copy = ask(CallProto.newBuilder().setCheckpoint(true));
-    return new RemoteCopy(this, copy.getHandle(), copy.getContent().toByteArray());
+    return new RemoteCopy(this, copy.getHandle(), copy.getContent().toByteArray(), () -> {});
   }
 
   /**
@@ -127,12 +129,9 @@ public final class RemoteReplica {
     CompletableFuture<ResultProto> unused = send(CallProto.newBuilder().setClose(handle));
   }
 
-  private ResultProto ask(CallProto.Builder call) {
-    try {
-      return send(call).join();
-    } catch (CompletionException e) {
-      throw CompletionCause.of(e) instanceof RuntimeException known ? known : e;
-    }
+  /** Makes a call that changes nothing, and waits for its result. */
+  public ResultProto ask(CallProto.Builder call) {
+    return Waiting.until(Deadline.after(TIMEOUT), send(call), UnavailableException::new);
   }
 
   private CompletableFuture<ResultProto> send(CallProto.Builder call) {

@@ -83,7 +83,8 @@ record Authorization(Identities members, Identities nodes) {
           RANGES ->
           Right.READ;
       case WRITE -> Right.WRITE;
-      case TASK, TASK_RESULT -> Right.ADMIN;
+      case ARCHIVE, MOMENT -> Right.READ;
+case TASK, TASK_RESULT -> Right.ADMIN;
 case RELOCATE, MOVE, SPLIT, BALANCE, KIND_NOT_SET -> Right.ADMIN;
     };
   }

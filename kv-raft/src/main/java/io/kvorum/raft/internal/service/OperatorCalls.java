@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.service;
 
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.raft.internal.protocol.NodeProto.LoggedProto;
+import java.util.Optional;
+import io.kvorum.api.KvException;
+import io.kvorum.raft.internal.protocol.NodeProto.ArchiveProto;
+import java.io.IOException;
+import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
@@ -28,7 +38,9 @@ public final class OperatorCalls implements AutoCloseable {
 
   private static final Duration IDLE = Duration.ofMinutes(1);
 
-  private final ReplicatedKv kv;
+  private static final int PAGE_BYTES = 1 << 20;
+
+private final ReplicatedKv kv;
   private final BackupSource backups;
   private final Relocation relocation;
   private final Supplier<Map<String, String>> status;
@@ -62,7 +74,8 @@ public final class OperatorCalls implements AutoCloseable {
     dispatcher.onCall(KindCase.REPORT, threads, call -> report());
     dispatcher.onCall(KindCase.WRITE, threads, call -> write(call.getWrite()));
     dispatcher.onCall(KindCase.CHECKPOINT, threads, call -> checkpoint());
-    dispatcher.onCall(KindCase.FILE, threads, call -> file(call.getFile()));
+    dispatcher.onCall(KindCase.ARCHIVE, threads, call -> archive(call.getArchive()));
+dispatcher.onCall(KindCase.FILE, threads, call -> file(call.getFile()));
     dispatcher.onCall(KindCase.RELOCATE, threads, call -> relocate());
     dispatcher.onCall(
         KindCase.CLOSE,
@@ -94,9 +107,76 @@ public final class OperatorCalls implements AutoCloseable {
   }
 
   private ResultProto.Builder checkpoint() {
-    long handle = copies.add(() -> new HeldCopy(backups.open()));
+    return copy(backups::open);
+  }
+
+  private ResultProto.Builder copy(Supplier<CheckpointExport.Source> checkpoint) {
+    long handle = copies.add(() -> new HeldCopy(checkpoint.get()));
     byte[] manifest = copies.use(handle, HeldCopy.class, copy -> copy.source().manifest());
     return ResultProto.newBuilder().setHandle(handle).setContent(Protos.bytes(manifest));
+  }
+
+  private ResultProto.Builder archive(ArchiveProto step) {
+    try {
+      return switch (step.getKindCase()) {
+        case CHECKPOINT -> ResultProto.newBuilder().setMore(!backups.awaitCheckpoint(step.getCheckpoint()));
+case HOLD -> hold();
+        case REACHED ->
+            copies.use(
+                step.getReached().getFirst(),
+                LogSource.Hold.class,
+                hold -> {
+                  hold.reached(step.getReached().getSecond());
+                  return ResultProto.newBuilder();
+                });
+        case COPY -> copy(backups::newest);
+        case LOG_FROM -> log(step.getLogFrom());
+        case BLOB ->
+            ResultProto.newBuilder()
+                .setContent(ByteString.readFrom(backups.open(Blob.decode(step.getBlob().toByteArray()))));
+        case KIND_NOT_SET -> throw new InvalidArgumentException("this step of a backup needs a newer release");
+      };
+    } catch (IOException e) {
+      throw new KvException("the log cannot be read: " + DiskError.reason(e), e);
+    }
+  }
+
+  private ResultProto.Builder hold() { LogSource.Hold hold = backups.hold();
+    if (hold == null) {
+      return ResultProto.newBuilder();
+    }
+    try {
+      return ResultProto.newBuilder().setHandle(copies.add(() -> hold));
+    } catch (OverloadedException e) {
+      hold.close();
+      throw e;
+    }
+  }
+
+  /* Applied entries only: the others may not be committed. */
+  private ResultProto.Builder log(long from) throws IOException {
+    byte[] lineage = backups.lineage().encode();
+    Commit applied = backups.applied();
+    ResultProto.Builder page =
+        ResultProto.newBuilder()
+            .setContent(Protos.bytes(lineage)).setMore(backups.isReady())
+            .setTimestamp(applied.timestamp())
+            .setPosition(Protos.pair(applied.position().term(), applied.position().index()));
+    long bytes = 0;
+    for (long index = from; from >= 0 && index <= applied.position().index() && bytes < PAGE_BYTES; index++) {
+      LogReplay.Entry entry = backups.entry(index);
+      if (entry == null) {
+        break;
+      }
+      LoggedProto.Builder builder = LoggedProto.newBuilder().setPosition(Protos.pair(entry.position().term(), index));
+      Optional.ofNullable(entry.command()).ifPresent(builder::setCommand);
+      LoggedProto logged = builder.build();
+      bytes += logged.getSerializedSize();
+      if (bytes <= PAGE_BYTES || index == from) {
+        page.addLog(logged);
+      }
+    }
+    return page;
   }
 
   private ResultProto.Builder file(FileProto file) {

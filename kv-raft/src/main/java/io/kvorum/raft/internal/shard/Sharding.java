@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccStore;
@@ -230,9 +231,9 @@ public final class Sharding {
         .toList();
   }
 
-  /** The groups that have routes, as far as this node knows; empty while there are none. */
-  public List<String> groups() {
-    return catalog.awaitNewest(Deadline.after(timeout)).map(RouteTable::groups).orElse(List.of());
+  /** The checkpoints and the log of a group on other nodes, for one backup. */
+  public Archivable remoteLog(String group) {
+    return shards.far(group).log();
   }
 
   /**

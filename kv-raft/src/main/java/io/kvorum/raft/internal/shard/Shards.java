@@ -134,7 +134,12 @@ final class Shards implements AutoCloseable {
 
   private GroupClient access(String name) {
     Optional<GroupClient> own = replicas.apply(name);
-    return own.isPresent() ? own.get() : far.computeIfAbsent(name, group -> elsewhere.apply(group));
+    return own.isPresent() ? own.get() : far(name);
+  }
+
+  /** A group as its replicas on other nodes answer. */
+  RemoteGroup far(String name) {
+    return far.computeIfAbsent(name, elsewhere);
   }
 
   private Shard shard(String name, GroupClient access) {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tool;
 
+import io.kvorum.raft.internal.backup.GroupsArchiver;
+import java.nio.file.Path;
+import java.time.Instant;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
@@ -314,6 +317,11 @@ public final class RemoteCluster implements AutoCloseable {
     ShardRouter kept = Objects.requireNonNullElse(sharded, made);
     sharded = kept;
     return kept;
+  }
+
+  /** As {@link io.kvorum.raft.KvGroups#backup}, into a folder of this host. */
+  public Instant backupAll(Path folder) {
+    return GroupsArchiver.once(id, new RemoteGroups(replica(null), first(), this::further, settings.timeout()), folder);
   }
 
   /** The longest value that is written as one. */

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import org.jspecify.annotations.Nullable;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.Commit;
+import java.io.InputStream;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.api.Cancellation;
+import java.io.IOException;
+import java.util.function.Consumer;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+
+/** The checkpoints and the committed log of a group, on this node or on another one. */
+public interface LogSource {
+
+  /** Keeps the log behind a checkpoint, until it is closed. */
+  interface Hold extends AutoCloseable {
+
+    /** The log up to this index may go. To be called from time to time. */
+    void reached(long index);
+
+    @Override
+    void close();
+  }
+
+  /** Ends a copy that is being written. */
+  Cancellation closing();
+
+  /** Whether the replica is known to keep up with its group. */
+  boolean isReady();
+
+  /** The histories of the group. */
+  Lineage lineage();
+
+  /** The last entry that can be read in the store; committed, therefore. */
+  Commit applied();
+
+  /** Whether the log still has this entry, of this term. */
+  boolean holds(LogPosition position) throws IOException;
+
+  /** An entry of the log; null if the log does not have it any more. */
+  LogReplay.@Nullable Entry entry(long index) throws IOException;
+
+  /** The bytes of a part of a large value; none if no replica has them. */
+  InputStream open(Blob part);
+
+  /** A checkpoint of everything that is applied by now, to be copied. */
+  CheckpointExport.Source open();
+
+  /** The same, and gives the caller a hold of the log behind it. */
+  CheckpointExport.Source open(Consumer<Hold> behind);
+
+  /** Holds the log behind the newest checkpoint; null if there is none. */
+  @Nullable Hold hold();
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.remote;
+
+import java.util.function.Supplier;
+import java.util.ArrayDeque;
+import io.kvorum.raft.internal.protocol.NodeProto.ArchiveProto;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.raft.internal.backup.Archivable;
+import java.util.Deque;
+import java.time.Duration;
+import java.nio.file.Path;
+import io.kvorum.raft.internal.backup.LogArchiver;
+import java.util.function.Consumer;
+import io.kvorum.api.LogPosition;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import org.jspecify.annotations.Nullable;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.raft.internal.protocol.NodeProto.PairProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.api.Commit;
+import java.io.InputStream;
+import io.kvorum.api.Cancellation;
+import io.kvorum.raft.internal.backup.LogSource;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.protocol.NodeProto.LoggedProto;
+import io.kvorum.api.UnavailableException;
+
+/**
+ * The checkpoints and the log of a group of other nodes. One member answers until a call fails; all
+ * members have the same committed entries, so any other one can go on. The thread of one {@link
+ * LogArchiver} reads the log; any thread may copy a checkpoint or ask how far the group is.
+ */
+final class RemoteLog implements LogSource, Archivable {
+
+  /** A member closes a hold that is not used for a minute. */
+  private static final Duration SIGN_OF_LIFE = Duration.ofSeconds(10);
+
+  private static final long NO_ENTRIES = -1;
+
+  private final String node;
+  private final Supplier<RemoteReplica> members;
+  private final Cancellation closing;
+  private volatile @Nullable RemoteReplica member;
+
+  // Of the thread that reads the log.
+  private final Deque<LoggedProto> page = new ArrayDeque<>();
+  private @Nullable Lineage known;
+
+  /**
+   * @param members finds a member that answers
+   */
+  RemoteLog(String node, Supplier<RemoteReplica> members, Cancellation closing) {
+    this.node = node;
+    this.members = members;
+    this.closing = closing;
+  }
+
+  @Override
+  public LogArchiver archive(Path folder, Duration every) {
+    return LogArchiver.ofRemote(node, this, folder, every);
+  }
+
+  private RemoteReplica member() {
+    RemoteReplica now = member;
+    if (now == null) {
+      now = members.get();
+      member = now;
+    }
+    return now;
+  }
+
+  private ResultProto ask(RemoteReplica asked, ArchiveProto.Builder step) {
+    try {
+      return asked.ask(CallProto.newBuilder().setArchive(step));
+    } catch (RuntimeException e) {
+      member = null;
+      throw e;
+    }
+  }
+
+  private ResultProto askLog(long from) {
+    return ask(member(), ArchiveProto.newBuilder().setLogFrom(from));
+  }
+
+  /* A recovery or a restore begins another log, which must not continue the kept one. */
+  private Lineage sameHistory(ResultProto told) {
+    Lineage before = known;
+    Lineage now = Lineage.decode(told.getContent().toByteArray());
+    known = now;
+    if (before != null && !before.histories().isEmpty() && !before.equals(now)) {
+      throw new UnavailableException("the group has been recovered or restored", null);
+    }
+    return now;
+  }
+
+  @Override
+  public Cancellation closing() {
+    return closing;
+  }
+
+  @Override
+  public boolean isReady() {
+    return false;
+  }
+
+  @Override
+  public Lineage lineage() {
+    return sameHistory(askLog(NO_ENTRIES));
+  }
+
+  /* A member that is cut off from its group would answer for ever, and never get further. */
+  @Override
+  public Commit applied() {
+    ResultProto told = askLog(NO_ENTRIES);
+    if (!told.getMore()) {
+      member = null;
+    }
+    return new Commit(told.getTimestamp(), position(told.getPosition()));
+  }
+
+  private static LogPosition position(PairProto pair) {
+    return new LogPosition(pair.getFirst(), pair.getSecond());
+  }
+
+  @Override
+  public boolean holds(LogPosition position) {
+    LogReplay.Entry entry = entry(position.index());
+    return entry != null && entry.position().equals(position);
+  }
+
+  @Override
+  public LogReplay.@Nullable Entry entry(long index) {
+    if (page.isEmpty() || page.element().getPosition().getSecond() != index) {
+      page.clear();
+      ResultProto told = askLog(index);
+      Lineage unused = sameHistory(told);
+      if (told.getPosition().getSecond() < index) {
+        throw new UnavailableException("the replica has not caught up with the kept commits", null);
+      }
+      page.addAll(told.getLogList());
+    }
+    LoggedProto next = page.poll();
+    return next == null
+        ? null
+        : new LogReplay.Entry(position(next.getPosition()), next.hasCommand() ? next.getCommand() : null);
+  }
+
+  @Override
+  public InputStream open(Blob part) {
+    return ask(member(), ArchiveProto.newBuilder().setBlob(Protos.bytes(part.encode()))).getContent().newInput();
+  }
+
+  @Override
+  public CheckpointExport.Source open() {
+    return copy(withNewCheckpoint(), () -> {});
+  }
+
+  @Override
+  public CheckpointExport.Source open(Consumer<Hold> behind) {
+    RemoteReplica replica = withNewCheckpoint(); RemoteHold hold = new RemoteHold(replica, ask(replica, ArchiveProto.newBuilder().setHold(true)).getHandle());
+    behind.accept(hold);
+    return copy(replica, hold::keepOpen);
+  }
+
+  private RemoteReplica withNewCheckpoint() {
+    RemoteReplica replica = member();
+    Deadline deadline = Deadline.after(RemoteReplica.TIMEOUT);
+    long applied = ask(replica, ArchiveProto.newBuilder().setLogFrom(NO_ENTRIES)).getPosition().getSecond();
+    while (ask(replica, ArchiveProto.newBuilder().setCheckpoint(applied)).getMore()) {
+      if (deadline.hasPassed() || closing.isCancelled()) {
+        throw new UnavailableException("no checkpoint was taken for a backup", null);
+      }
+    }
+    return replica;
+  }
+
+  private CheckpointExport.Source copy(RemoteReplica replica, Runnable eachPart) {
+    ResultProto copy = ask(replica, ArchiveProto.newBuilder().setCopy(true));
+    return new RemoteCopy(replica, copy.getHandle(), copy.getContent().toByteArray(), eachPart);
+  }
+
+  /* Its caller begins anew, and compares the history with that of its folder. */
+  @Override
+  public @Nullable Hold hold() {
+    page.clear();
+    known = null;
+    RemoteReplica replica = member();
+    long handle = ask(replica, ArchiveProto.newBuilder().setHold(true)).getHandle();
+    return handle == 0 ? null : new RemoteHold(replica, handle);
+  }
+
+  private final class RemoteHold implements Hold {
+    private final RemoteReplica replica;
+    private final long handle;
+    private Deadline next = Deadline.after(SIGN_OF_LIFE);
+
+    RemoteHold(RemoteReplica replica, long handle) {
+      this.replica = replica;
+      this.handle = handle;
+    }
+
+    @Override
+    public void reached(long index) {
+      ResultProto unused = ask(replica, ArchiveProto.newBuilder().setReached(Protos.pair(handle, index)));
+    }
+
+    /* While the checkpoint is copied. */
+    void keepOpen() {
+      if (next.hasPassed()) {
+        reached(NO_ENTRIES);
+        next = next.anew();
+      }
+    }
+
+    @Override
+    public void close() {
+      replica.done(handle);
+    }
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.tool;
+
+import io.kvorum.raft.internal.backup.Archivable;
+import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.backup.Moment;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.time.Duration;
+import java.util.TreeSet;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.remote.RemoteReplica;
+import io.kvorum.raft.internal.remote.RemoteGroup;
+import java.util.HashMap;
+import io.kvorum.raft.internal.node.GroupFolder;
+import java.util.Set;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.function.Function;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+
+/** The groups of a running store, as a backup sees them that the kv command writes. One thread. */
+final class RemoteGroups implements GroupsArchiver.Groups {
+
+  private final RemoteReplica node;
+  private final Archivable first;
+  private final Function<String, RemoteGroup> further;
+  private final Duration timeout;
+  private final Map<String, Archivable> logs = new HashMap<>();
+  private Set<String> hosted = Set.of();
+
+  /**
+   * @param node finds the moments
+   * @param further the way to a further group
+   */
+  RemoteGroups(RemoteReplica node, RemoteGroup first, Function<String, RemoteGroup> further, Duration timeout) {
+    this.node = node;
+    this.first = first.log();
+    this.further = further;
+    this.timeout = timeout;
+  }
+
+  @Override
+  public Archivable first() {
+    return first;
+  }
+
+  @Override
+  public Map<String, Archivable> sources() {
+    SortedSet<String> routed = routed(node.ask(CallProto.newBuilder().setMoment(false)));
+    logs.keySet().retainAll(routed);
+    routed.forEach(name -> logs.computeIfAbsent(name, missing -> further.apply(name).log()));
+    return logs;
+  }
+
+  @Override
+  public Set<String> hosted() {
+    return hosted;
+  }
+
+  @Override
+  public Duration timeout() {
+    return timeout;
+  }
+
+  @Override
+  public Moment moment(Deadline deadline) {
+    ResultProto told = node.ask(CallProto.newBuilder().setMoment(true));
+    hosted = told.getFactsMap().keySet();
+    return new Moment(told.getTimestamp(), told.getOldest(), routed(told));
+  }
+
+  private static SortedSet<String> routed(ResultProto told) {
+    SortedSet<String> names = new TreeSet<>(told.getFactsMap().keySet());
+    names.removeIf(name -> told.getFactsOrThrow(name).isEmpty());
+    names.forEach(GroupFolder::checkName); // each becomes the name of a directory
+    return names;
+  }
+}
