@@ -118,10 +118,12 @@ final class GroupsCommandsTest {
 
       assertThat(Run.of("export", file, "--at", address, "--sharded").code()).isEqualTo(DONE);
       String backups = folder.resolve("backups").toString();
-      assertThat(Run.of("backup", backups, "--at", address, "--sharded").out()).contains("holds all groups");
+      assertThat(Run.of("backup", backups, "--at", address, "--sharded").out())
+          .contains("holds all groups");
       Path restored = folder.resolve("restored");
       assertThat(Run.of("restore", backups, restored.toString()).code()).isEqualTo(DONE);
-      assertThat(Run.of("get", "x", "--dir", restored.resolve("groups/b").toString()).out()).contains("of b");
+      assertThat(Run.of("get", "x", "--dir", restored.resolve("groups/b").toString()).out())
+          .contains("of b");
       var unusedToo = sharded.deletePrefix(new byte[0]);
       assertThat(Run.of("import", file, "--at", address, "--sharded").code()).isEqualTo(DONE);
 

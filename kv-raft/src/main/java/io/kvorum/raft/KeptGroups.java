@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.replica.Replica;
-import java.time.Duration;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.shard.Sharding;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Optional;
+import java.time.Duration;
 import java.util.HashMap;
-import java.util.Set;
-import java.util.Map;
-import java.util.function.Function;
 import java.util.List;
-import io.kvorum.api.InvalidArgumentException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /** The groups of the store over several groups, as one backup on this node sees them. */
 final class KeptGroups implements GroupsArchiver.Groups {
@@ -33,7 +33,12 @@ final class KeptGroups implements GroupsArchiver.Groups {
    * @param hosted a view of their names
    * @param timeout of calls
    */
-  KeptGroups(Replica first, Function<String, Optional<Replica>> replicas, Set<String> hosted, Sharding sharding, Duration timeout) {
+  KeptGroups(
+      Replica first,
+      Function<String, Optional<Replica>> replicas,
+      Set<String> hosted,
+      Sharding sharding,
+      Duration timeout) {
     this.first = first;
     this.replicas = replicas;
     this.hosted = hosted;
@@ -51,7 +56,11 @@ final class KeptGroups implements GroupsArchiver.Groups {
     Map<String, Archivable> sources = new HashMap<>();
     for (String name : routed()) {
       Optional<Replica> own = replicas.apply(name);
-      sources.put(name, own.isPresent() ? own.get().backups() : remote.computeIfAbsent(name, sharding::remoteLog));
+      sources.put(
+          name,
+          own.isPresent()
+              ? own.get().backups()
+              : remote.computeIfAbsent(name, sharding::remoteLog));
     }
     return sources;
   }

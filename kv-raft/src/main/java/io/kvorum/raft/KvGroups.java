@@ -26,6 +26,7 @@ import io.kvorum.raft.internal.node.Joining;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.remote.ClientContext;
 import io.kvorum.raft.internal.remote.RemoteGroup;
@@ -53,7 +54,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,9 +73,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class KvGroups {
 
+  /**
+   * The name of the first group in routes. After {@code route(Routes.all(FIRST))}, the keys of
+   * {@link KvNode#kv} can be {@link #move moved} to further groups while the service runs. From
+   * then on {@link KvNode#kv} and {@link KvorumClient#kv()} are the store that {@link #sharded}
+   * describes, and only {@link #backup} and {@link #keepBackups} back it up. That cannot be undone.
+   */
+  public static final String FIRST = Sharding.FIRST;
+
   private static final Logger LOG = LoggerFactory.getLogger(KvGroups.class);
-  
-private final Host host;
+
+  private final Host host;
   private final RaftPort port;
   private final Replica first;
 
@@ -476,6 +484,9 @@ private final Host host;
 
   /* It may live on other nodes. */
   private void find(String name) {
+    if (FIRST.equals(name)) {
+      return;
+    }
     checkName(name);
     if (!groups.containsKey(name) && !sharding.isAnswered(name)) {
       throw new UnknownGroupException(
@@ -546,11 +557,16 @@ private final Host host;
    * then, even if keys were {@link #move moved} since.
    *
    * @throws UnknownGroupException if no node answers for one of the groups
+   * @throws InvalidArgumentException if the routes name {@link #FIRST} beside other groups
    * @throws GroupExistsException if other routes are defined already, or two groups have one of the
    *     names
    */
   public void route(Routes routes) {
     ArgumentChecks.notNull(routes, "routes");
+    if (routes.groups().contains(FIRST) && routes.groups().size() > 1) {
+      throw new InvalidArgumentException(
+          "the first group begins with all keys: call route(Routes.all(FIRST)), and then move keys");
+    }
     routes.groups().forEach(this::find);
     placement.checkUnique(routes.groups());
     sharding.define(routes);
@@ -669,11 +685,13 @@ private final Host host;
    * Adds to a folder what is needed to restore all groups of {@link #sharded} together, as they
    * were at one moment after this call; with {@link KvNode.Builder#restore(Path)}, a node gets all
    * of them back. It holds what has changed since the last call with the folder; once a day, all is
-   * copied again, but files that are the same are shared. A group of other nodes is copied from one of them. What the first group holds is of a moment just before. Groups without routes are left
+   * copied again, but files that are the same are shared. A group of other nodes is copied from one
+   * of them. What the first group holds is of a moment just before. Groups without routes are left
    * out, with a warning: use {@link KvGroup#backup} for each.
    *
    * @return the time of that moment
-   * @throws InvalidArgumentException if no routes are defined, or a group of other nodes runs release 0.2
+   * @throws InvalidArgumentException if no routes are defined, or a group of other nodes runs
+   *     release 0.2
    * @throws io.kvorum.api.StoreLockedException if the folder is in use
    * @throws KvException if it cannot be written
    */
@@ -686,7 +704,8 @@ private final Host host;
   /**
    * Keeps every commit of all groups of {@link #sharded} in a folder, until this node or the result
    * is closed. Once a minute and at the close there is a moment more to which {@link
-   * KvNode.Builder#restore(Path, Instant)} can go. A group of other nodes is copied from one of them.
+   * KvNode.Builder#restore(Path, Instant)} can go. A group of other nodes is copied from one of
+   * them.
    *
    * @param every time between two backups of everything, 1 minute or more; a restore carries out
    *     the commits since the last one
@@ -706,9 +725,11 @@ private final Host host;
         first, this::answering, groups.keySet(), sharding, host.settings().requestTimeout());
   }
 
-  /** Finds moments of all groups, for clients. */
-  TimestampSource timestampsOfAll() {
-    return sharding.timestampsOfAll();
+  /** Finds timestamps for clients: of all groups, or of the first one as one of them. */
+  TimestampSource timestampsOfFirst(ReadProto.Scope scope) {
+    return scope == ReadProto.Scope.ALL_SHARDS
+        ? sharding.timestampsOfAll()
+        : sharding.timestampsOf(FIRST, scope);
   }
 
   /** Ends all of them at once, and takes no more. */

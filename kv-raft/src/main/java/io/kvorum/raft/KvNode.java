@@ -101,7 +101,7 @@ public final class KvNode implements AutoCloseable {
         Replica.open(
             host,
             (itself, state, parts) -> RaftPort.open(itself, state, parts).first(),
-            scope -> groups().timestampsOfAll(),
+            scope -> groups().timestampsOfFirst(scope),
             opened);
     AutoCloseable unused = opened.add(this::finishCallbacks);
     this.first = KvGroup.of(host.settings().cluster(), group);
@@ -140,7 +140,10 @@ public final class KvNode implements AutoCloseable {
     return host.id();
   }
 
-  /** The replicated store, with the builder's request timeout. */
+  /**
+   * The replicated store, with the builder's request timeout. It is the first group, until you
+   * {@link KvGroups#FIRST spread} it over further groups.
+   */
   public ReplicatedKv kv() {
     return first.kv();
   }
@@ -318,7 +321,8 @@ public final class KvNode implements AutoCloseable {
    *
    * <p>A backup does not hold the node-local stores and the members of the group.
    *
-   * @throws io.kvorum.api.InvalidArgumentException if the folder is that of another group
+   * @throws io.kvorum.api.InvalidArgumentException if the folder is that of another group, or the
+   *     store is {@link KvGroups#FIRST spread}
    * @throws io.kvorum.api.StoreLockedException if another backup is being written to the folder
    * @throws KvException if it cannot be written; no part of it stays
    */

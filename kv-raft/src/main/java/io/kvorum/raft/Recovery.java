@@ -335,10 +335,15 @@ public final class Recovery implements AutoCloseable {
    * that a coordinator here has committed are committed everywhere, before any fork aborts the rest.
    */
   private void commitDecided(String cluster) throws IOException {
-    Set<TransactionId> prepared = new HashSet<>();
     for (Map.Entry<String, StoppedReplica> each : further.entrySet()) {
-      StoppedReplica replica = each.getValue();
-      replica.identity().beginRecovery(NodeSettings.clusterOf(cluster, each.getKey()), replica());
+      each.getValue()
+          .identity()
+          .beginRecovery(NodeSettings.clusterOf(cluster, each.getKey()), replica());
+    }
+    List<StoppedReplica> all = new ArrayList<>(further.values());
+    all.add(lost); // it may have routes, too
+    Set<TransactionId> prepared = new HashSet<>();
+    for (StoppedReplica replica : all) {
       try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
         StoredLog.applyAll(replica.log(), store);
         prepared.addAll(StateReads.prepared(store));
@@ -348,12 +353,12 @@ public final class Recovery implements AutoCloseable {
       return;
     }
     Set<TransactionId> committed = new HashSet<>();
-    for (StoppedReplica replica : further.values()) {
+    for (StoppedReplica replica : all) {
       try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
         prepared.stream().filter(id -> isCommitted(store, id)).forEach(committed::add);
       }
     }
-    for (StoppedReplica replica : further.values()) {
+    for (StoppedReplica replica : all) {
       try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
         HistoryFork.commit(
             store, StateReads.prepared(store).stream().filter(committed::contains).toList());

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import java.util.Collection;
-import io.kvorum.raft.internal.backup.Moment;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.RoutedRange;
+import io.kvorum.api.Routes;
+import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
+import io.kvorum.raft.internal.protocol.NodeProto.GroupStepProto;
 import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.service.Dispatcher;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.concurrent.Executor;
 
 /** Answers the calls of {@code kv groups}, which look at the routes or change them. */
@@ -25,7 +28,8 @@ final class RouteCalls {
         threads,
         call -> ResultProto.newBuilder().putAllFacts(groups.cluster().status().lines()));
     dispatcher.onCall(KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment()));
-dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
+    dispatcher.onCall(KindCase.GROUP_STEP, threads, call -> take(groups, call.getGroupStep()));
+    dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
     dispatcher.onCall(
         KindCase.MOVE,
         threads,
@@ -64,7 +68,7 @@ dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
     return result;
   }
 
-private static ResultProto.Builder moment(KeptGroups groups, boolean isWanted) {
+  private static ResultProto.Builder moment(KeptGroups groups, boolean isWanted) {
     ResultProto.Builder result = ResultProto.newBuilder();
     Collection<String> routed = groups.routed();
     if (isWanted) {
@@ -75,5 +79,15 @@ private static ResultProto.Builder moment(KeptGroups groups, boolean isWanted) {
     groups.hosted().forEach(name -> result.putFacts(name, ""));
     routed.forEach(name -> result.putFacts(name, "routes"));
     return result;
+  }
+
+  private static ResultProto.Builder take(KvGroups groups, GroupStepProto step) {
+    Duration timeout = Duration.ofMillis(step.getTimeoutMillis());
+    switch (step.getKindCase()) {
+      case SPREAD -> groups.route(Routes.all(KvGroups.FIRST));
+      case CREATE -> groups.cluster().createGroup(step.getGroup(), timeout);
+      case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
+    }
+    return ResultProto.newBuilder();
   }
 }

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.backup;
 
-import io.kvorum.cli.entries.InvalidInputException;
-import java.time.Instant;
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TlsFiles;
+import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.backup.BackupBlobs;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +68,10 @@ public final class BackupCommand implements Callable<Integer> {
         Instant moment = member.backupAll(folder);
         terminal.print(
             json
-                ? new JsonObject().put("path", folder.toString()).put("time", moment.toString()).toString()
+                ? new JsonObject()
+                    .put("path", folder.toString())
+                    .put("time", moment.toString())
+                    .toString()
                 : folder + " holds all groups as of " + moment);
         return 0;
       }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.data;
 
-import java.nio.file.Path;
-import java.time.Instant;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValue;
@@ -15,7 +13,9 @@ import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tool.RemoteCluster;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

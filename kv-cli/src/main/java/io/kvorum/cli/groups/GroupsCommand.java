@@ -60,6 +60,28 @@ public final class GroupsCommand {
         });
   }
 
+  /** {@code kv groups spread}. */
+  @Command(
+      name = "spread",
+      mixinStandardHelpOptions = true,
+      description =
+          "Gives the first group routes, so that its keys can be moved to further groups.",
+      footer = {"", "This cannot be undone. From then on, back up with kv backup --sharded."})
+  int spread(@Mixin MemberOptions nodes) {
+    return with(nodes, RunningRoutes::spread);
+  }
+
+  /** {@code kv groups create}. */
+  @Command(
+      name = "create",
+      mixinStandardHelpOptions = true,
+      description = "Creates a further group, in a cluster that places its replicas.")
+  int create(
+      @Parameters(paramLabel = "GROUP", description = "its name") String group,
+      @Mixin MemberOptions nodes) {
+    return with(nodes, routes -> routes.create(group));
+  }
+
   /** {@code kv groups move}. */
   @Command(
       name = "move",

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.testkit.StableLeader;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
@@ -26,6 +25,7 @@ import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.Seeds;
+import io.kvorum.testkit.StableLeader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -389,7 +389,8 @@ class GroupsBackupTest {
   void noNodeNeedsEveryGroup() throws IOException {
     byte[] large = new byte[5 << 20]; // two parts beside the log
     new Random(seed).nextBytes(large);
-    try (LocalCluster cluster = LocalCluster.start(folder.resolve("old"), 2, StableLeader::settings)) {
+    try (LocalCluster cluster =
+        LocalCluster.start(folder.resolve("old"), 2, StableLeader::settings)) {
       KvNode node = cluster.node("n1");
       KvNode other = cluster.node("n2");
       var unused = node.groups().add("a", "n1=" + cluster.address("n1")).awaitLeader(PATIENCE);

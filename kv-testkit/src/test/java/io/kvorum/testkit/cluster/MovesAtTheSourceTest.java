@@ -4,26 +4,26 @@ package io.kvorum.testkit.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.io.TempDir;
-import io.kvorum.api.KeyValue;
-import org.junit.jupiter.api.Test;
 import io.kvorum.api.KeyRange;
-import java.util.List;
-import io.kvorum.testkit.StableLeader;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.api.Routes;
-import io.kvorum.raft.KvGroups;
-import java.nio.file.Path;
-import java.util.concurrent.CompletableFuture;
-import io.kvorum.testkit.LocalCluster;
-import io.kvorum.raft.PlantedCommands;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
-import java.time.Duration;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
-import org.junit.jupiter.api.Tag;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.PlantedCommands;
+import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The groups live on n1, and n2 leads the catalog. */
 @Timeout(180)
@@ -49,14 +49,20 @@ final class MovesAtTheSourceTest {
             })) {
       cluster.awaitLeader().transferLeadership("n2", PATIENCE);
       for (String group : List.of("a", "b", "c", "d")) {
-        var unused = cluster.node("n1").groups().add(group, "n1=" + cluster.address("n1")).awaitLeader(PATIENCE);
+        var unused =
+            cluster
+                .node("n1")
+                .groups()
+                .add(group, "n1=" + cluster.address("n1"))
+                .awaitLeader(PATIENCE);
       }
       KvGroups groups = cluster.node("n2").groups();
       groups.route(Routes.all("a").from(bytes("c"), "c"));
       ReplicatedKv kv = groups.sharded();
       kv.write(List.of(Mutation.put(bytes("a"), bytes("1")), Mutation.put(bytes("c"), bytes("2"))));
 
-      CompletableFuture<Void> slow = CompletableFuture.runAsync(() -> groups.move(OF_A, "b", PATIENCE));
+      CompletableFuture<Void> slow =
+          CompletableFuture.runAsync(() -> groups.move(OF_A, "b", PATIENCE));
       try {
         assertThat(movers.get(60, TimeUnit.SECONDS)).containsExactly("kvorum-n1-mover");
         groups.move(OF_C, "d", PATIENCE);
@@ -68,7 +74,9 @@ final class MovesAtTheSourceTest {
       slow.join();
 
       groups.balance(PATIENCE);
-      assertThat(kv.scan(KeyRange.all(), 9)).extracting(KeyValue::value).containsExactly(bytes("1"), bytes("2"));
+      assertThat(kv.scan(KeyRange.all(), 9))
+          .extracting(KeyValue::value)
+          .containsExactly(bytes("1"), bytes("2"));
     }
   }
 
@@ -85,7 +93,10 @@ final class MovesAtTheSourceTest {
 
   private static List<String> threadsThatMove() {
     return Thread.getAllStackTraces().entrySet().stream()
-        .filter(thread -> Stream.of(thread.getValue()).anyMatch(frame -> frame.getClassName().endsWith(".RangeMigration")))
+        .filter(
+            thread ->
+                Stream.of(thread.getValue())
+                    .anyMatch(frame -> frame.getClassName().endsWith(".RangeMigration")))
         .map(thread -> thread.getKey().getName())
         .toList();
   }

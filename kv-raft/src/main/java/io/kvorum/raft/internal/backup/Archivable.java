@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import java.nio.file.Path;
 import io.kvorum.api.Commit;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 

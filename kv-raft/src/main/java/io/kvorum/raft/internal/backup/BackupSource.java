@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import java.util.concurrent.CompletableFuture;
-import io.kvorum.api.UnavailableException;
-import java.util.function.Consumer;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
@@ -28,9 +27,11 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -44,10 +45,11 @@ public final class BackupSource implements LogSource {
   private static final Duration PART_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(3);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  /** Well below the time after which an unanswered request ends a connection between nodes. */
-private static final long ANSWER_SECONDS = 3;
 
-private static final String HOLDER = "a backup";
+  /** Well below the time after which an unanswered request ends a connection between nodes. */
+  private static final long ANSWER_SECONDS = 3;
+
+  private static final String HOLDER = "a backup";
 
   private final KvStateMachine stateMachine;
   private final RaftLog log;
@@ -59,6 +61,7 @@ private static final String HOLDER = "a backup";
   private final BlobReaders readers;
 
   private volatile boolean hasAwaitedHistory;
+  private volatile BooleanSupplier isSpread = () -> false;
 
   /**
    * @param applied the last entry that can be read in the store; committed, therefore
@@ -86,16 +89,36 @@ private static final String HOLDER = "a backup";
     this.readers = readers;
   }
 
-  @Override public Cancellation closing() {
+  void refuseAloneWhen(BooleanSupplier spread) {
+    isSpread = spread;
+  }
+
+  /**
+   * Checks a backup of this group alone.
+   *
+   * @throws InvalidArgumentException if it would lack keys of {@code node.kv()}
+   */
+  public void checkAlone() {
+    if (isSpread.getAsBoolean()) {
+      throw new InvalidArgumentException(
+          "the first group has routes, so a backup of it alone would lack keys; back up all groups"
+              + " into a new folder, with groups().backup, groups().keepBackups or kv backup --sharded");
+    }
+  }
+
+  @Override
+  public Cancellation closing() {
     return closing;
   }
 
-  @Override public boolean isReady() {
+  @Override
+  public boolean isReady() {
     return isReady.getAsBoolean();
   }
 
   /** The first call waits briefly for a new group's id. During a rolling upgrade there is none. */
-  @Override public Lineage lineage() {
+  @Override
+  public Lineage lineage() {
     Deadline deadline = Deadline.after(HISTORY_TIMEOUT);
     Lineage lineage = Lineage.of(store);
     while (lineage.current().isEmpty()
@@ -231,8 +254,8 @@ private static final String HOLDER = "a backup";
     }
   }
 
-  @Override public
-  InputStream open(Blob part) {
+  @Override
+  public InputStream open(Blob part) {
     return new ByteArrayInputStream(
         parts.find(part, Deadline.after(PART_TIMEOUT)).orElse(new byte[0]));
   }
@@ -248,13 +271,13 @@ private static final String HOLDER = "a backup";
     return applied.get();
   }
 
-  @Override public
-  boolean holds(LogPosition position) {
+  @Override
+  public boolean holds(LogPosition position) {
     return log.contains(TermIndex.valueOf(position.term(), position.index()));
   }
 
-  @Override public
-  LogReplay.@Nullable Entry entry(long index) throws IOException {
+  @Override
+  public LogReplay.@Nullable Entry entry(long index) throws IOException {
     LogEntryProto entry = log.get(index);
     return entry == null ? null : LogReplay.Entry.of(entry);
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import io.kvorum.api.Commit;
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,7 @@ public final class Backups implements Archivable, AutoCloseable {
    * @throws KvException if it cannot be written; nothing of it stays
    */
   public Backup take(Path folder) {
+    source.checkAlone();
     Instant begin = Ticker.SYSTEM.now();
     boolean isCurrent = source.isReady();
     Backup backup = write(source.open(), folder, source.closing());
@@ -53,6 +55,7 @@ public final class Backups implements Archivable, AutoCloseable {
 
   /** Writes a backup of everything that the replica has applied into a stream. */
   public void write(OutputStream out) {
+    source.checkAlone();
     source.write(out);
   }
 
@@ -73,12 +76,13 @@ public final class Backups implements Archivable, AutoCloseable {
    *     something else
    */
   public LogArchiver keep(Path folder, Duration every) {
-    return keep(folder, every, this::restores);
+    source.checkAlone();
+    return keep(folder, every, source::checkAlone, this::restores);
   }
 
   @Override
   public LogArchiver archive(Path folder, Duration every) {
-    return keep(folder, every, time -> {}); // only a moment of all groups restores
+    return keep(folder, every, () -> {}, time -> {}); // only a moment of all groups restores
   }
 
   @Override
@@ -87,15 +91,22 @@ public final class Backups implements Archivable, AutoCloseable {
   }
 
   /* whenKept hears of each time whose state the folder restores. */
-  private LogArchiver keep(Path folder, Duration every, Consumer<Instant> whenKept) {
+  private LogArchiver keep(
+      Path folder, Duration every, Runnable check, Consumer<Instant> whenKept) {
     ArgumentChecks.notNull(folder, "folder");
     checkInterval(every);
     FolderOwner.checkKind(folder, false);
     expect();
-    LogArchiver kept = new LogArchiver(replica, source, folder, every, whenKept, open::remove);
+    LogArchiver kept =
+        new LogArchiver(replica, source, folder, every, check, whenKept, open::remove);
     open.add(kept);
     kept.start();
     return kept;
+  }
+
+  /** Refuses backups of the first group alone from the moment in which it has routes. */
+  public void refuseAloneWhen(BooleanSupplier isSpread) {
+    source.refuseAloneWhen(isSpread);
   }
 
   /** See {@link io.kvorum.raft.KvNode#backupAge}. */
@@ -106,15 +117,15 @@ public final class Backups implements Archivable, AutoCloseable {
         .map(age -> age.isNegative() ? Duration.ZERO : age);
   }
 
-  @Override public
-  synchronized void expect() {
+  @Override
+  public synchronized void expect() {
     if (firstKept == null) {
       firstKept = Ticker.SYSTEM.now();
     }
   }
 
-  @Override public
-  synchronized void restores(Instant time) {
+  @Override
+  public synchronized void restores(Instant time) {
     Instant before = restorable;
     restorable = before == null || time.isAfter(before) ? time : before;
   }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import java.util.HashMap;
-import io.kvorum.api.Commit;
-import java.util.List;
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
@@ -18,6 +16,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public final class GroupsArchiver extends GroupsBackup {
     Archivable first();
 
     /** What each further group with routes is kept from, by name; the same while that works. */
-Map<String, Archivable> sources();
+    Map<String, Archivable> sources();
 
     /** The names of all further groups that have a replica here, with routes or without. */
     Set<String> hosted();
@@ -57,10 +57,9 @@ Map<String, Archivable> sources();
      * @throws KvException if there is none now
      */
     Moment moment(Deadline deadline);
+  }
 
-    }
-
-private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
+  private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
 
   private static final long MOMENT_MILLIS = TimeUnit.MINUTES.toMillis(1);
   private static final long AGAIN_MILLIS = 5_000;
@@ -113,8 +112,13 @@ private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
     return backup;
   }
 
-  /** Brings the folder to a moment that is later than this call, durably on return. Once a day it copies everything. */
-  public static Instant once(String node, Groups groups, Path folder) { FolderOwner.checkKind(folder, true); GroupsArchiver backup = new GroupsArchiver(node, groups, folder, Duration.ofDays(1), one -> {});
+  /**
+   * Brings the folder to a moment that is later than this call, durably on return. Once a day it
+   * copies everything.
+   */
+  public static Instant once(String node, Groups groups, Path folder) {
+    FolderOwner.checkKind(folder, true);
+    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, Duration.ofDays(1), one -> {});
     try {
       Instant moment = backup.follow();
       backup.awaitBackups();
@@ -251,7 +255,7 @@ private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
     } finally {
       progress.pause();
     }
-    
+
     sources.values().forEach(source -> source.restores(now));
     return Optional.of(CommitTimes.time(moment.ts()));
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
@@ -9,10 +8,9 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.checkpoint.HeldCheckpoint;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.blob.BlobReaders;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Worker;
 import io.kvorum.store.DirectoryLock;
@@ -45,6 +43,7 @@ public final class LogArchiver extends ContinuousBackup {
   private final Path folder;
   private final RegularBackups regular;
   private final Progress progress;
+  private final Runnable check; // throws if no more commits may be kept
   private final Consumer<Instant> whenKept;
   private final Consumer<LogArchiver> whenClosed;
   private final Worker worker;
@@ -63,6 +62,7 @@ public final class LogArchiver extends ContinuousBackup {
       LogSource source,
       Path folder,
       Duration every,
+      Runnable check,
       Consumer<Instant> whenKept,
       Consumer<LogArchiver> whenClosed) {
     this.replica = replica;
@@ -70,6 +70,7 @@ public final class LogArchiver extends ContinuousBackup {
     this.folder = folder;
     this.regular = new RegularBackups(replica, source, folder, every, this::isBrokenOff);
     this.progress = new Progress(folder);
+    this.check = check;
     this.whenKept = whenKept;
     this.whenClosed = whenClosed;
     this.worker = new Worker("kvorum-" + replica + "-backup", this::run);
@@ -78,7 +79,8 @@ public final class LogArchiver extends ContinuousBackup {
   /** Begins to keep a group of other nodes, as one of all groups. */
   public static LogArchiver ofRemote(String node, LogSource source, Path folder, Duration every) {
     FolderOwner.checkKind(folder, false);
-    LogArchiver kept = new LogArchiver(node, source, folder, every, time -> {}, one -> {});
+    LogArchiver kept =
+        new LogArchiver(node, source, folder, every, () -> {}, time -> {}, one -> {});
     kept.start();
     return kept;
   }
@@ -156,6 +158,7 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   private void follow() throws IOException {
+    check.run();
     KeptLog current = open();
     Instant now = Ticker.SYSTEM.now();
     boolean isCurrent = source.isReady();

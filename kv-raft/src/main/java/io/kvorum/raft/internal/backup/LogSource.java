@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import org.jspecify.annotations.Nullable;
-import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.wire.Blob;
-import io.kvorum.api.LogPosition;
-import io.kvorum.api.Commit;
-import java.io.InputStream;
-import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.api.Cancellation;
-import java.io.IOException;
-import java.util.function.Consumer;
+import io.kvorum.api.Commit;
+import io.kvorum.api.LogPosition;
+import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.wire.Blob;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The checkpoints and the committed log of a group, on this node or on another one. */
 public interface LogSource {

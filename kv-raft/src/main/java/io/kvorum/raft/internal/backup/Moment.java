@@ -16,7 +16,7 @@ import java.util.TreeSet;
  *
  * @param ts the timestamp up to which each group is restored
  * @param firstTs the same for the first group of the nodes, which holds the routes
- * @param groups names of the groups that held keys
+ * @param groups names of the further groups that had routes
  */
 public record Moment(long ts, long firstTs, SortedSet<String> groups) {
 

@@ -31,6 +31,7 @@ import java.util.stream.Stream;
 final class Moments {
 
   private static final String HEAD = "kvorum-moments 1\n";
+  private static final String NO_GROUPS = "-";
   private static final Pattern LINE =
       Pattern.compile("(\\S+ (\\d{1,18}) (\\d{1,18}) (\\S+) )(\\S+)");
 
@@ -77,7 +78,10 @@ final class Moments {
             new Moment(
                 Long.parseLong(line.group(2)),
                 Long.parseLong(line.group(3)),
-                new TreeSet<>(List.of(line.group(4).split(",")))));
+                new TreeSet<>(
+                    line.group(4).equals(NO_GROUPS)
+                        ? List.of()
+                        : List.of(line.group(4).split(",")))));
       } else {
         damage.putIfAbsent(all.size(), file(folder) + " was changed in line " + (i + 1));
       }
@@ -174,7 +178,7 @@ final class Moments {
             + " "
             + moment.firstTs()
             + " "
-            + String.join(",", moment.groups())
+            + (moment.groups().isEmpty() ? NO_GROUPS : String.join(",", moment.groups()))
             + " ";
     return content + NoteFile.checksum(content) + "\n";
   }

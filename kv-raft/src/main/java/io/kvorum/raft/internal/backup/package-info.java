@@ -64,7 +64,8 @@
  *                   the last moment, and the groups without routes that were left out then
  *   LOCK            held while these two are written
  *
- *   line := time " " timestamp " " timestamp of the first group " " name { "," name } " " crc "\n"
+ *   line := time " " timestamp " " timestamp of the first group " " names " " crc "\n"
+ *   names := name { "," name } | "-"
  * </pre>
  *
  * {@code crc} is the CRC32C of the line up to itself, in hexadecimal. The last line may end early:

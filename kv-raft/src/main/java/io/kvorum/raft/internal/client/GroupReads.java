@@ -51,6 +51,11 @@ public class GroupReads {
     this.serving = serving;
   }
 
+  /** Of the same store as another one. */
+  GroupReads(GroupReads other, TimestampSource timestamps) {
+    this(other.store, other.large, timestamps, other.readers, other.serving);
+  }
+
   /** Entries, and the timestamp at which they were read. */
   public record Scanned(List<KeyValue> entries, long timestamp) {}
 

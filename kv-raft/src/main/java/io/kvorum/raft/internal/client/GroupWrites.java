@@ -11,6 +11,7 @@ import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseBatch;
 import io.kvorum.api.internal.LeaseReply;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
@@ -286,6 +287,16 @@ public final class GroupWrites {
   /** Whether the group is known to have a feature level. */
   public boolean hasLevel(int wanted) {
     return level.has(wanted);
+  }
+
+  /** Waits until the group has a feature level; throws as {@link GroupLevel#reach} fails. */
+  public void awaitLevel(int wanted, Deadline deadline) {
+    Void unused = Waiting.until(deadline, level.reach(wanted, deadline), UnavailableException::new);
+  }
+
+  /** Has a process without a replica ask for the feature level, unless it knows the newest. */
+  public void askLevel(Deadline deadline) {
+    boolean unused = level.has(FeatureLevel.NEWEST, deadline);
   }
 
   /** The checks of what this node may write. */

@@ -155,9 +155,10 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
     return async(
         call,
         () -> {
-          List<Mutation> mutations = router.resends() ? GroupWrites.copies(given) : given;
+          Router way = router.ofAsyncWrite();
+          List<Mutation> mutations = way.resends() ? GroupWrites.copies(given) : given;
           Deadline deadline = deadline();
-          return router.callAsync(
+          return way.callAsync(
               deadline,
               routing -> {
                 Target target = routing.soleTarget(mutations);
@@ -734,6 +735,12 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
       }
     }
     return derived;
+  }
+
+  /** Takes another router of the same store; before the client is handed out. */
+  public void routeBy(Router other) {
+    transactions = other.transactions();
+    router = other;
   }
 
   /** Allows {@link #redirect}; before the client is handed out. */

@@ -80,6 +80,11 @@ public interface Router {
   /** Whether a write may be sent again after an asynchronous call has returned. */
   boolean resends();
 
+  /** The router of an asynchronous write that begins now. */
+  default Router ofAsyncWrite() {
+    return this;
+  }
+
   /** Finds one timestamp at which the groups of a range together show one state of it. */
   TimestampSource timestamps();
 

@@ -4,8 +4,10 @@ package io.kvorum.raft.internal.client;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.internal.LeaseBatch;
 import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.LeaseLog.Loss;
 import io.kvorum.api.internal.LeaseReply;
 import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.api.internal.StepResult;
 import io.kvorum.raft.internal.health.LostLeases;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Serving;
@@ -27,7 +29,8 @@ public final class StoreLeases implements LeaseLog {
   private volatile LostLeases losses;
   private final SkippedTime skipped;
   private volatile Object store;
-  private final Function<KeyRange, List<String>> routes;
+  private volatile Function<KeyRange, List<String>> routes;
+  private volatile Runnable whenDetached = () -> {};
   private volatile Function<String, GroupWrites> groups;
 
   /** Of one group. */
@@ -66,6 +69,11 @@ public final class StoreLeases implements LeaseLog {
     return new StoreLeases(replica, serving, losses, skipped, sharded, groupsOf, writesOf);
   }
 
+  /** Runs an action whenever a group says that it no longer keeps a key, which may have moved. */
+  public void whenDetached(Runnable action) {
+    whenDetached = action;
+  }
+
   @Override
   public String owner() {
     return replica;
@@ -82,7 +90,14 @@ public final class StoreLeases implements LeaseLog {
 
   @Override
   public CompletableFuture<LeaseReply> submit(String group, LeaseBatch batch, Duration timeout) {
-    return groups.apply(group).lease(batch, Deadline.after(timeout));
+    return groups.apply(group).lease(batch, Deadline.after(timeout)).thenApply(this::noted);
+  }
+
+  private LeaseReply noted(LeaseReply reply) {
+    if (reply.results().stream().anyMatch(result -> result.kind() == StepResult.Kind.DETACHED)) {
+      whenDetached.run();
+    }
+    return reply;
   }
 
   @Override
@@ -112,6 +127,7 @@ public final class StoreLeases implements LeaseLog {
     losses = next.losses;
     store = next.store;
     groups = next.groups;
+    routes = next.routes;
     serving = next.serving;
   }
 }

@@ -73,6 +73,10 @@ public final class LegacyServer {
 
   private static ByteString encode(int kind, Adapted adapted, PeerAnswer answer) {
     if (answer instanceof PeerAnswer.Result result) {
+      if (result.result().getSpread() && (kind == Calls.GET || kind == Calls.ENTRIES)) {
+        return refuse(
+            "the keys are spread over several groups; use the kv command of 0.3 or later");
+      }
       return PeerGrammar.result(adapted.result().apply(result.result()));
     }
     return Calls.tellsProblem(kind) && answer instanceof PeerAnswer.Refused refused

@@ -2,10 +2,9 @@
 package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.store.ArgumentChecks;
-import java.util.regex.Pattern;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /**
  * Where a node keeps a group that is not its first one: {@code groups/NAME} in the data directory.

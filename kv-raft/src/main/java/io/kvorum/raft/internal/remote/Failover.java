@@ -46,6 +46,7 @@ final class Failover {
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
   private final Scheduler scheduler;
   private final Serving serving;
+  private final ToldRoutes routes;
   private final AtomicLong reached = new AtomicLong();
   private final Set<Search> open = ConcurrentHashMap.newKeySet();
 
@@ -64,6 +65,11 @@ final class Failover {
     this.links = links;
     this.scheduler = scheduler;
     this.serving = serving;
+    this.routes = new ToldRoutes(scheduler.ticker());
+  }
+
+  ToldRoutes routes() {
+    return routes;
   }
 
   /** Throws if this process takes no calls any more. */
@@ -202,6 +208,7 @@ final class Failover {
 
     private void answered(String member, @Nullable PeerAnswer answer, @Nullable Throwable error) {
       if (answer instanceof PeerAnswer.Result result) {
+        routes.note(result.result());
         end.complete(new Answered(member, result.result()));
       } else if (answer instanceof PeerAnswer.Refused refused
           && !Status.isOfReplica(refused.status())) {

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Instant;
@@ -78,11 +79,11 @@ public final class KnownCluster {
   }
 
   /** Asks a node for its report; fails if the client must not use the node. */
-  CompletableFuture<Void> check(Supplier<CompletableFuture<PeerAnswer>> askReport) {
+  CompletableFuture<ResultProto> check(Supplier<CompletableFuture<PeerAnswer>> askReport) {
     long asked = ticker.nanos();
     return askReport
         .get()
-        .thenAccept(
+        .thenApply(
             answer -> {
               if (!(answer instanceof PeerAnswer.Result report)) {
                 throw answer instanceof PeerAnswer.Refused refused
@@ -90,6 +91,7 @@ public final class KnownCluster {
                     : refusal("it has answered " + answer);
               }
               accept(report.result().getFactsMap(), asked);
+              return report.result();
             });
   }
 

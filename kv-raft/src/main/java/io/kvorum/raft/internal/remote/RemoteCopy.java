@@ -10,13 +10,13 @@ final class RemoteCopy implements CheckpointExport.Source {
   private final RemoteReplica replica;
   private final long number;
   private final byte[] manifest;
-private final Runnable eachPart;
+  private final Runnable eachPart;
 
   RemoteCopy(RemoteReplica replica, long number, byte[] manifest, Runnable eachPart) {
     this.replica = replica;
     this.number = number;
     this.manifest = manifest;
-this.eachPart = eachPart;
+    this.eachPart = eachPart;
   }
 
   @Override
@@ -26,7 +26,12 @@ this.eachPart = eachPart;
 
   @Override
   public InputStream open(String path) {
-    return new PagedStream(offset -> { eachPart.run(); return replica.part(number, path, offset); }, () -> {});
+    return new PagedStream(
+        offset -> {
+          eachPart.run();
+          return replica.part(number, path, offset);
+        },
+        () -> {});
   }
 
   @Override

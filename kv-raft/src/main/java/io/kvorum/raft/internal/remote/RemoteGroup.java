@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
-import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
@@ -15,6 +14,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.blob.BlobSource;
 import io.kvorum.raft.internal.client.BarrierCalls;
@@ -171,6 +171,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         ? links.ask(node, members)
         : cluster
             .check(() -> links.ask(node, new PeerRequest.Call(RemoteLevel.REPORT)))
+            .thenAccept(report -> routes().note(report))
             .thenCompose(accepted -> links.ask(node, members));
   }
 
@@ -192,6 +193,11 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   public Map<String, String> knownMembers() {
     leaderCache.refresh();
     return leaderCache.addresses();
+  }
+
+  /** What its members have told of the routes, if it is the first group. */
+  public ToldRoutes routes() {
+    return members.routes();
   }
 
   /** The leader, if it has answered lately; asks nobody. */
@@ -460,7 +466,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     Deadline deadline = Deadline.after(READ);
     CompletableFuture<Failover.Answered> read =
         members.read(CallProto.Builder::setTimestamp, ReadProto.newBuilder(), deadline);
-    return new RemoteReplica(Waiting.until(deadline, read, UnavailableException::new).member(), links);
+    return new RemoteReplica(
+        Waiting.until(deadline, read, UnavailableException::new).member(), links);
   }
 
   /** Waits until the feature level of the group is known here. */

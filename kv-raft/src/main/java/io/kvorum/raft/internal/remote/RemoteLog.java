@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
-import java.util.function.Supplier;
-import java.util.ArrayDeque;
-import io.kvorum.raft.internal.protocol.NodeProto.ArchiveProto;
-import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.raft.internal.backup.Archivable;
-import java.util.Deque;
-import java.time.Duration;
-import java.nio.file.Path;
-import io.kvorum.raft.internal.backup.LogArchiver;
-import java.util.function.Consumer;
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
-import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
-import org.jspecify.annotations.Nullable;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.backup.Archivable;
+import io.kvorum.raft.internal.backup.LogArchiver;
+import io.kvorum.raft.internal.backup.LogSource;
+import io.kvorum.raft.internal.protocol.NodeProto.ArchiveProto;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.LoggedProto;
 import io.kvorum.raft.internal.protocol.NodeProto.PairProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
-import io.kvorum.api.Commit;
-import java.io.InputStream;
-import io.kvorum.api.Cancellation;
-import io.kvorum.raft.internal.backup.LogSource;
-import io.kvorum.fsm.checkpoint.CheckpointExport;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.protocol.Protos;
-import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.protocol.NodeProto.LoggedProto;
-import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The checkpoints and the log of a group of other nodes. One member answers until a call fails; all
@@ -145,12 +145,15 @@ final class RemoteLog implements LogSource, Archivable {
     LoggedProto next = page.poll();
     return next == null
         ? null
-        : new LogReplay.Entry(position(next.getPosition()), next.hasCommand() ? next.getCommand() : null);
+        : new LogReplay.Entry(
+            position(next.getPosition()), next.hasCommand() ? next.getCommand() : null);
   }
 
   @Override
   public InputStream open(Blob part) {
-    return ask(member(), ArchiveProto.newBuilder().setBlob(Protos.bytes(part.encode()))).getContent().newInput();
+    return ask(member(), ArchiveProto.newBuilder().setBlob(Protos.bytes(part.encode())))
+        .getContent()
+        .newInput();
   }
 
   @Override
@@ -160,7 +163,9 @@ final class RemoteLog implements LogSource, Archivable {
 
   @Override
   public CheckpointExport.Source open(Consumer<Hold> behind) {
-    RemoteReplica replica = withNewCheckpoint(); RemoteHold hold = new RemoteHold(replica, ask(replica, ArchiveProto.newBuilder().setHold(true)).getHandle());
+    RemoteReplica replica = withNewCheckpoint();
+    RemoteHold hold =
+        new RemoteHold(replica, ask(replica, ArchiveProto.newBuilder().setHold(true)).getHandle());
     behind.accept(hold);
     return copy(replica, hold::keepOpen);
   }
@@ -168,7 +173,8 @@ final class RemoteLog implements LogSource, Archivable {
   private RemoteReplica withNewCheckpoint() {
     RemoteReplica replica = member();
     Deadline deadline = Deadline.after(RemoteReplica.TIMEOUT);
-    long applied = ask(replica, ArchiveProto.newBuilder().setLogFrom(NO_ENTRIES)).getPosition().getSecond();
+    long applied =
+        ask(replica, ArchiveProto.newBuilder().setLogFrom(NO_ENTRIES)).getPosition().getSecond();
     while (ask(replica, ArchiveProto.newBuilder().setCheckpoint(applied)).getMore()) {
       if (deadline.hasPassed() || closing.isCancelled()) {
         throw new UnavailableException("no checkpoint was taken for a backup", null);
@@ -204,7 +210,8 @@ final class RemoteLog implements LogSource, Archivable {
 
     @Override
     public void reached(long index) {
-      ResultProto unused = ask(replica, ArchiveProto.newBuilder().setReached(Protos.pair(handle, index)));
+      ResultProto unused =
+          ask(replica, ArchiveProto.newBuilder().setReached(Protos.pair(handle, index)));
     }
 
     /* While the checkpoint is copied. */

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
-import io.kvorum.raft.internal.runtime.Waiting;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.api.Commit;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
@@ -17,14 +15,14 @@ import io.kvorum.raft.internal.protocol.NodeProto.FileProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**

@@ -84,8 +84,8 @@ record Authorization(Identities members, Identities nodes) {
           Right.READ;
       case WRITE -> Right.WRITE;
       case ARCHIVE, MOMENT -> Right.READ;
-case TASK, TASK_RESULT -> Right.ADMIN;
-case RELOCATE, MOVE, SPLIT, BALANCE, KIND_NOT_SET -> Right.ADMIN;
+      case TASK, TASK_RESULT, GROUP_STEP -> Right.ADMIN;
+      case RELOCATE, MOVE, SPLIT, BALANCE, KIND_NOT_SET -> Right.ADMIN;
     };
   }
 

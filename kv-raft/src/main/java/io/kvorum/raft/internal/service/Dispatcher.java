@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Gives each request for one group to the handler of its kind. Thread-safe; never blocks. */
 public final class Dispatcher {
@@ -30,6 +31,8 @@ public final class Dispatcher {
       handlers = new ConcurrentHashMap<>();
   private final Map<CallProto.KindCase, Function<CallProto, CompletableFuture<ResultProto>>> calls =
       new ConcurrentHashMap<>();
+
+  private volatile UnaryOperator<ResultProto> marks = result -> result;
 
   /**
    * Without handlers.
@@ -69,6 +72,11 @@ public final class Dispatcher {
     onCall(kind, call -> CompletableFuture.supplyAsync(() -> handler.apply(call).build(), threads));
   }
 
+  /** Passes the result of each call through a function, which must not block. */
+  public void markResults(UnaryOperator<ResultProto> mark) {
+    marks = mark;
+  }
+
   /** See {@link io.kvorum.raft.internal.rpc.RpcServer.Handler}. */
   public CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender) {
     PeerIdentity granted = authorization.granted(request, sender);
@@ -94,7 +102,7 @@ public final class Dispatcher {
       throw new InvalidArgumentException(
           "this group answers no call of the kind " + call.getKindCase());
     }
-    return handler.apply(call).thenApply(PeerAnswer.Result::new);
+    return handler.apply(call).thenApply(result -> new PeerAnswer.Result(marks.apply(result)));
   }
 
   /** The deadline of a request whose sender waits so long. */

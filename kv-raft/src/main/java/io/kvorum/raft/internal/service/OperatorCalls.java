@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.service;
 
-import io.kvorum.fsm.checkpoint.CheckpointExport;
-import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.wire.Blob;
-import io.kvorum.api.OverloadedException;
-import io.kvorum.raft.internal.protocol.NodeProto.LoggedProto;
-import java.util.Optional;
-import io.kvorum.api.KvException;
-import io.kvorum.raft.internal.protocol.NodeProto.ArchiveProto;
-import java.io.IOException;
-import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.OverloadedException;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.BackupSource;
+import io.kvorum.raft.internal.backup.LogSource;
 import io.kvorum.raft.internal.client.Relocation;
+import io.kvorum.raft.internal.protocol.NodeProto.ArchiveProto;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
 import io.kvorum.raft.internal.protocol.NodeProto.FileProto;
+import io.kvorum.raft.internal.protocol.NodeProto.LoggedProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -40,7 +40,7 @@ public final class OperatorCalls implements AutoCloseable {
 
   private static final int PAGE_BYTES = 1 << 20;
 
-private final ReplicatedKv kv;
+  private final ReplicatedKv kv;
   private final BackupSource backups;
   private final Relocation relocation;
   private final Supplier<Map<String, String>> status;
@@ -75,7 +75,7 @@ private final ReplicatedKv kv;
     dispatcher.onCall(KindCase.WRITE, threads, call -> write(call.getWrite()));
     dispatcher.onCall(KindCase.CHECKPOINT, threads, call -> checkpoint());
     dispatcher.onCall(KindCase.ARCHIVE, threads, call -> archive(call.getArchive()));
-dispatcher.onCall(KindCase.FILE, threads, call -> file(call.getFile()));
+    dispatcher.onCall(KindCase.FILE, threads, call -> file(call.getFile()));
     dispatcher.onCall(KindCase.RELOCATE, threads, call -> relocate());
     dispatcher.onCall(
         KindCase.CLOSE,
@@ -107,6 +107,7 @@ dispatcher.onCall(KindCase.FILE, threads, call -> file(call.getFile()));
   }
 
   private ResultProto.Builder checkpoint() {
+    backups.checkAlone();
     return copy(backups::open);
   }
 
@@ -119,8 +120,9 @@ dispatcher.onCall(KindCase.FILE, threads, call -> file(call.getFile()));
   private ResultProto.Builder archive(ArchiveProto step) {
     try {
       return switch (step.getKindCase()) {
-        case CHECKPOINT -> ResultProto.newBuilder().setMore(!backups.awaitCheckpoint(step.getCheckpoint()));
-case HOLD -> hold();
+        case CHECKPOINT ->
+            ResultProto.newBuilder().setMore(!backups.awaitCheckpoint(step.getCheckpoint()));
+        case HOLD -> hold();
         case REACHED ->
             copies.use(
                 step.getReached().getFirst(),
@@ -133,15 +135,18 @@ case HOLD -> hold();
         case LOG_FROM -> log(step.getLogFrom());
         case BLOB ->
             ResultProto.newBuilder()
-                .setContent(ByteString.readFrom(backups.open(Blob.decode(step.getBlob().toByteArray()))));
-        case KIND_NOT_SET -> throw new InvalidArgumentException("this step of a backup needs a newer release");
+                .setContent(
+                    ByteString.readFrom(backups.open(Blob.decode(step.getBlob().toByteArray()))));
+        case KIND_NOT_SET ->
+            throw new InvalidArgumentException("this step of a backup needs a newer release");
       };
     } catch (IOException e) {
       throw new KvException("the log cannot be read: " + DiskError.reason(e), e);
     }
   }
 
-  private ResultProto.Builder hold() { LogSource.Hold hold = backups.hold();
+  private ResultProto.Builder hold() {
+    LogSource.Hold hold = backups.hold();
     if (hold == null) {
       return ResultProto.newBuilder();
     }
@@ -159,16 +164,20 @@ case HOLD -> hold();
     Commit applied = backups.applied();
     ResultProto.Builder page =
         ResultProto.newBuilder()
-            .setContent(Protos.bytes(lineage)).setMore(backups.isReady())
+            .setContent(Protos.bytes(lineage))
+            .setMore(backups.isReady())
             .setTimestamp(applied.timestamp())
             .setPosition(Protos.pair(applied.position().term(), applied.position().index()));
     long bytes = 0;
-    for (long index = from; from >= 0 && index <= applied.position().index() && bytes < PAGE_BYTES; index++) {
+    for (long index = from;
+        from >= 0 && index <= applied.position().index() && bytes < PAGE_BYTES;
+        index++) {
       LogReplay.Entry entry = backups.entry(index);
       if (entry == null) {
         break;
       }
-      LoggedProto.Builder builder = LoggedProto.newBuilder().setPosition(Protos.pair(entry.position().term(), index));
+      LoggedProto.Builder builder =
+          LoggedProto.newBuilder().setPosition(Protos.pair(entry.position().term(), index));
       Optional.ofNullable(entry.command()).ifPresent(builder::setCommand);
       LoggedProto logged = builder.build();
       bytes += logged.getSerializedSize();

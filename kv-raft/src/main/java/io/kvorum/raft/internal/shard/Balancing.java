@@ -1,24 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import java.util.Map;
-import java.util.Arrays;
-import java.util.TreeMap;
-import java.util.NavigableMap;
-import io.kvorum.raft.internal.shard.RangeSizes.Slice;
-
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
-import io.kvorum.api.MvccCursor;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.shard.RangeSizes.Slice;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,13 +39,18 @@ final class Balancing {
   private double allWrites;
 
   /**
-   * @param first the first group of the nodes: it has leaders to spread, and no keys
+   * @param first the first group of the nodes, with routes or without
    */
-  Balancing(GroupClient first, Shards shards, MigrationScheduler migrations, RangeTasks tasks, Deadline deadline) {
+  Balancing(
+      GroupClient first,
+      Shards shards,
+      MigrationScheduler migrations,
+      RangeTasks tasks,
+      Deadline deadline) {
     this.first = first;
     this.shards = shards;
     this.migrations = migrations;
-this.tasks = tasks;
+    this.tasks = tasks;
     this.deadline = deadline;
   }
 
@@ -61,13 +62,13 @@ this.tasks = tasks;
   void run() {
     LeaderBalancer leaders = new LeaderBalancer(deadline);
     leaders.add("the first group", first::members, first::lead);
-    for (Shard shard : shards.all()) {
-      GroupClient group = shard.access();
-      leaders.add("group " + shard.name(), group::members, group::lead);
+    for (String name : shards.table().furtherGroups()) {
+      GroupClient group = shards.get(name).access();
+      leaders.add("group " + name, group::members, group::lead);
     }
     List<String> problems = leaders.run();
     try {
-      spreadKeys(shards.all().stream().filter(shard -> shard.leader().isPresent()).toList());
+      spreadKeys(shards.all().stream().filter(this::takesKeys).toList());
     } catch (KvException e) {
       problems.add(String.valueOf(e.getMessage()));
     }
@@ -75,6 +76,12 @@ this.tasks = tasks;
       throw new UnavailableException(
           "not everything is balanced: " + String.join("; ", problems), null);
     }
+  }
+
+  /* Every node has the first group. Once it was emptied, no keys go back there. */
+  private boolean takesKeys(Shard shard) {
+    return shard.leader().isPresent()
+        && !(shard.name().equals(Sharding.FIRST) && held(shard).isEmpty());
   }
 
   /** What a group has to bear. */
@@ -157,7 +164,9 @@ this.tasks = tasks;
   private @Nullable Tail tail(Shard shard, KeyRange range, double wanted) {
     NavigableMap<byte[], Long> sizes = new TreeMap<>(Arrays::compareUnsigned);
     tasks.measure(shard, range, deadline).forEach(slice -> sizes.put(slice.start(), slice.bytes()));
-    writes.keysIn(range).forEach(key -> sizes.putIfAbsent(key, 0L)); // a slice may hold many hot keys
+    writes
+        .keysIn(range)
+        .forEach(key -> sizes.putIfAbsent(key, 0L)); // a slice may hold many hot keys
     Tail tail = null;
     for (Map.Entry<byte[], Long> size : sizes.descendingMap().entrySet()) {
       byte[] key = size.getKey();

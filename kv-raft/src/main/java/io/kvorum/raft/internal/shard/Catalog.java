@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import java.util.function.UnaryOperator;
-import java.util.concurrent.TimeUnit;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
@@ -20,6 +18,8 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The catalog of routes, which the first group of the nodes replicates. Thread-safe. */
@@ -48,6 +48,12 @@ final class Catalog {
   Optional<RouteTable> known() {
     RouteTable table = known;
     return table == null ? load() : Optional.of(table);
+  }
+
+  /** The number of that version; 0 while there is none. Reads nothing. */
+  long knownVersion() {
+    RouteTable table = known;
+    return table == null ? 0 : table.version();
   }
 
   /**
@@ -85,7 +91,8 @@ final class Catalog {
    * @throws UnavailableException if there is none
    */
   RouteTable requireNewest(Deadline deadline) {
-    return awaitNewest(deadline).orElseThrow(() -> new UnavailableException("no routes are defined", null));
+    return awaitNewest(deadline)
+        .orElseThrow(() -> new UnavailableException("no routes are defined", null));
   }
 
   /**

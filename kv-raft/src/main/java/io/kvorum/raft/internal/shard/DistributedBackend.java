@@ -7,6 +7,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.client.TransactionBackend;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.protocol.WrongShardException;
@@ -50,7 +51,7 @@ final class DistributedBackend
 
   @Override
   public StoreId storeId() {
-    return storeId;
+    return shards.routedFirst().map(first -> first.transactions().storeId()).orElse(storeId);
   }
 
   /**
@@ -307,6 +308,6 @@ final class DistributedBackend
 
   @Override
   public Object store() {
-    return shards;
+    return shards.routedFirst().<Object>map(SingleGroup::writes).orElse(shards);
   }
 }

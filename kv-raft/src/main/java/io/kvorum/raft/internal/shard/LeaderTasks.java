@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.raft.internal.remote.CallEffect;
-import io.kvorum.raft.internal.service.Dispatcher;
-import io.kvorum.raft.internal.runtime.Deadline;
-import java.util.concurrent.TimeUnit;
-import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.internal.runtime.Threads;
-import io.kvorum.raft.internal.rpc.PeerLinks;
-import java.util.concurrent.ConcurrentHashMap;
-import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.protocol.NodeProto.TaskProto;
-import java.time.Duration;
-import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
-import java.util.Map;
-import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
-import java.util.concurrent.CompletableFuture;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.NodeProto.TaskProto;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.remote.CallEffect;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.service.Dispatcher;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import java.util.concurrent.ThreadLocalRandom;
-import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 
 /**
  * Runs work that reads the data of a group on the node that leads the group, so that values cross
- * the network only on the way to their new group. One call begins a task, and further calls wait for
- * its result. A task is begun at most once: after a lost message it has failed for its caller.
+ * the network only on the way to their new group. One call begins a task, and further calls wait
+ * for its result. A task is begun at most once: after a lost message it has failed for its caller.
  * Thread-safe.
  */
 final class LeaderTasks {
@@ -52,7 +52,11 @@ final class LeaderTasks {
    * @param links to the first group of each node
    * @param work carries a task out in the calling thread
    */
-  LeaderTasks(String node, PeerLinks links, Scheduler scheduler, Function<TaskProto, ResultProto.Builder> work) {
+  LeaderTasks(
+      String node,
+      PeerLinks links,
+      Scheduler scheduler,
+      Function<TaskProto, ResultProto.Builder> work) {
     this.node = node;
     this.links = links;
     this.scheduler = scheduler;
@@ -61,7 +65,8 @@ final class LeaderTasks {
 
   /** Adds its handlers to the dispatcher of the first group. */
   void register(Dispatcher dispatcher) {
-    dispatcher.onCall(KindCase.TASK, call -> CompletableFuture.completedFuture(begin(call.getTask())));
+    dispatcher.onCall(
+        KindCase.TASK, call -> CompletableFuture.completedFuture(begin(call.getTask())));
     dispatcher.onCall(KindCase.TASK_RESULT, call -> result(call.getTaskResult()));
   }
 

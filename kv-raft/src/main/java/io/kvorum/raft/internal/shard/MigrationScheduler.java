@@ -1,20 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import java.util.function.Predicate;
-import java.util.Set;
-import java.util.HashSet;
-import java.util.Collections;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
-import io.kvorum.api.MvccCursor;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
-import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.interpret.InterpreterLimits;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.client.WriteResults;
@@ -25,15 +19,16 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.shard.RouteTable.Piece;
 import io.kvorum.raft.internal.shard.RouteTable.Wanted;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * begins with finding out how it has ended.
  *
  * <p>A group takes part in one job at a time, because its log refuses the steps of an attempt once
- * it has seen a later one. Jobs of different groups run side by side. Safety rests on the numbers of
- * the attempts alone. Thread-safe.
+ * it has seen a later one. Jobs of different groups run side by side. Safety rests on the numbers
+ * of the attempts alone. Thread-safe.
  */
 final class MigrationScheduler {
 
@@ -136,7 +131,8 @@ final class MigrationScheduler {
     }
     long number = want(keys, group, deadline);
     while (true) {
-      RouteTable table = catalog.requireNewest(deadline); if (isThere(table, keys, group)) {
+      RouteTable table = catalog.requireNewest(deadline);
+      if (isThere(table, keys, group)) {
         return;
       }
       if (table.wanted().stream().noneMatch(one -> one.number() == number)) {
@@ -158,17 +154,20 @@ final class MigrationScheduler {
 
   /** Lets a range begin at a key, in the group that holds it. */
   void split(byte[] key, Deadline deadline) {
-    RouteTable unused = catalog.change(now -> { RouteTable next = now.splitAt(key);
-          if (next.splits().stream().mapToInt(split -> Integer.BYTES + split.length).sum()
-              > SPLITS_BYTES) {
-            throw new InvalidArgumentException(
-                "the keys of all splits may take "
-                    + SPLITS_BYTES
-                    + " bytes; split at a shorter key, or merge other ranges");
-          }
-          return next;
-        },
-        deadline);
+    RouteTable unused =
+        catalog.change(
+            now -> {
+              RouteTable next = now.splitAt(key);
+              if (next.splits().stream().mapToInt(split -> Integer.BYTES + split.length).sum()
+                  > SPLITS_BYTES) {
+                throw new InvalidArgumentException(
+                    "the keys of all splits may take "
+                        + SPLITS_BYTES
+                        + " bytes; split at a shorter key, or merge other ranges");
+              }
+              return next;
+            },
+            deadline);
   }
 
   /** Whether a group holds all of these keys, and none are on the way to another one. */
@@ -189,6 +188,10 @@ final class MigrationScheduler {
 
   /* From now on nothing can be written there but through the store of all groups. */
   private void join(String group, Deadline deadline) {
+    if (group.equals(Sharding.FIRST)) {
+      throw new InvalidArgumentException(
+          "the first group is a store of its own: it has no part in these routes");
+    }
     try {
       hold(shards.get(group), List.of(), deadline);
     } catch (WriteConflictException e) {
@@ -201,7 +204,9 @@ final class MigrationScheduler {
 
   // ---- doing it ------------------------------------------------------------------------------
 
-  /** Looks for groups that need tidying, and then as {@link #dispatch}. May wait for other nodes. */
+  /**
+   * Looks for groups that need tidying, and then as {@link #dispatch}. May wait for other nodes.
+   */
   void look() {
     if (!closed && catalog.isLedHere()) {
       dispatch();
@@ -222,11 +227,14 @@ final class MigrationScheduler {
       failures.clear();
     }
     for (Piece piece : table.pieces()) { // first: its keys may be closed to writes
-      start(piece.keys(), List.of(table.nameOf(piece.from()), table.nameOf(piece.to())), () -> recall(piece));
+      start(
+          piece.keys(),
+          List.of(table.nameOf(piece.from()), table.nameOf(piece.to())),
+          () -> recall(piece));
     }
     untidy.forEach(group -> start(group, List.of(group), () -> tidy(group)));
     for (Wanted wish : table.wanted()) {
-      if (!table.isOnTheWay(wish.keys())) {
+      if (!table.isOnTheWay(wish.keys()) && !isJustSpread(table)) {
         String to = table.nameOf(wish.to());
         table.parts(wish.keys()).stream()
             .filter(part -> !part.group().equals(to))
@@ -236,6 +244,15 @@ final class MigrationScheduler {
                 () -> start(wish, List.of(), () -> fulfil(wish)));
       }
     }
+  }
+
+  /* The next look begins the move. */
+  private boolean isJustSpread(RouteTable table) {
+    return shards
+        .routedFirst()
+        .map(first -> first.group().millis() - LogTime.millisOf(table.notes().spreadAt()))
+        .filter(age -> Math.abs(age) < SpreadingRouter.NOTICE_MILLIS)
+        .isPresent();
   }
 
   /* Guarded by this. */
@@ -296,7 +313,10 @@ final class MigrationScheduler {
 
   private void fulfil(Wanted wish) {
     change(
-        now -> now.wanted().contains(wish) && isThere(now, wish.keys(), now.nameOf(wish.to())) ? now.without(wish) : now);
+        now ->
+            now.wanted().contains(wish) && isThere(now, wish.keys(), now.nameOf(wish.to()))
+                ? now.without(wish)
+                : now);
   }
 
   private void carryOver(Wanted wish, RouteTable.Part part, String target) {
@@ -306,7 +326,11 @@ final class MigrationScheduler {
     StrayKeys.checkMove(to, keys, Deadline.after(TIMEOUT));
     learnOldest();
     Piece piece =
-        begin(keys, from.ordinal(), to.ordinal(), now -> now.wanted().contains(wish) && isThere(now, keys, from.name()));
+        begin(
+            keys,
+            from.ordinal(),
+            to.ordinal(),
+            now -> now.wanted().contains(wish) && isThere(now, keys, from.name()));
     if (piece != null) {
       long since = tasks.migrate(from, piece);
       end(piece, now -> now.moved(piece, since, this::oldest));
@@ -328,13 +352,25 @@ final class MigrationScheduler {
   private void recall(Piece brokenOff) {
     RouteTable table = catalog.requireNewest(Deadline.after(TIMEOUT));
     if (shards.get(table.nameOf(brokenOff.from())).leader().isEmpty()) {
-      String unused = shards.get(table.nameOf(brokenOff.to())).requireLeader(); // it may have taken the keys
+      String unused =
+          shards.get(table.nameOf(brokenOff.to())).requireLeader(); // it may have taken the keys
     }
     learnOldest();
-    Piece piece = begin(brokenOff.keys(), brokenOff.from(), brokenOff.to(), now -> now.pieces().contains(brokenOff));
+    Piece piece =
+        begin(
+            brokenOff.keys(),
+            brokenOff.from(),
+            brokenOff.to(),
+            now -> now.pieces().contains(brokenOff));
     if (piece != null) {
-      OptionalLong taken = new RangeMigration(shards, table, piece).recall(shards.table().since(piece.keys()));
-      end(piece, now -> taken.isEmpty() ? now.resting(piece) : now.moved(piece, taken.getAsLong(), this::oldest));
+      OptionalLong taken =
+          new RangeMigration(shards, table, piece).recall(shards.table().since(piece.keys()));
+      end(
+          piece,
+          now ->
+              taken.isEmpty()
+                  ? now.resting(piece)
+                  : now.moved(piece, taken.getAsLong(), this::oldest));
     }
   }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import java.util.List;
 import java.util.ArrayList;
+import java.util.List;
 
 /**
  * The bytes of a range, in a bounded number of slices of about equal size. Few keys have a slice

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import java.util.List;
-import io.kvorum.raft.internal.service.Dispatcher;
-import io.kvorum.api.KeyRange;
-import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.shard.RouteTable.Piece;
-import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.internal.protocol.NodeProto.EntryProto;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.MvccCursor;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
+import io.kvorum.fsm.interpret.Holdings;
+import io.kvorum.raft.internal.protocol.NodeProto.EntryProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.NodeProto.TaskProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.api.MvccCursor;
-import io.kvorum.raft.internal.protocol.NodeProto.TaskProto;
-import io.kvorum.api.ReadOptions;
-import java.time.Duration;
-import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
-import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.Holdings;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.service.Dispatcher;
 import io.kvorum.raft.internal.shard.RangeSizes.Slice;
+import io.kvorum.raft.internal.shard.RouteTable.Piece;
+import java.time.Duration;
+import java.util.List;
 
 /**
  * The steps of moving and balancing that read the data of a group. Each runs on the group's leader,
@@ -50,7 +50,9 @@ final class RangeTasks {
   /** The sizes within a range that the group holds. */
   List<Slice> measure(Shard group, KeyRange keys, Deadline deadline) {
     TaskProto.Builder task =
-        TaskProto.newBuilder().setMeasure(Protos.range(keys)).setTimeoutMillis(deadline.remainingMillis());
+        TaskProto.newBuilder()
+            .setMeasure(Protos.range(keys))
+            .setTimeoutMillis(deadline.remainingMillis());
     return leaders.run(group, task).getEntriesList().stream()
         .map(slice -> new Slice(slice.getKey().toByteArray(), slice.getLargeLength()))
         .toList();
@@ -58,7 +60,8 @@ final class RangeTasks {
 
   /** As many keys from the start of a range as one attempt should move. */
   KeyRange firstPiece(Shard from, KeyRange keys) {
-    ResultProto behind = leaders.run(from, TaskProto.newBuilder().setFirstPiece(Protos.range(keys)));
+    ResultProto behind =
+        leaders.run(from, TaskProto.newBuilder().setFirstPiece(Protos.range(keys)));
     return behind.getEntriesCount() == 0
         ? keys
         : KeyRange.of(keys.start(), behind.getEntries(0).getKey().toByteArray());
@@ -78,7 +81,9 @@ final class RangeTasks {
   static List<KeyRange> leftovers(RouteTable table, Shard shard) {
     return shard.held().now().stream()
         .flatMap(held -> held.parts().stream())
-        .filter(part -> part.state() == Holdings.State.GIVEN || part.state() == Holdings.State.RECEIVING)
+        .filter(
+            part ->
+                part.state() == Holdings.State.GIVEN || part.state() == Holdings.State.RECEIVING)
         .flatMap(left -> table.parts(left.range()).stream())
         .filter(part -> !part.group().equals(shard.name()) && !table.isOnTheWay(part.keys()))
         .map(RouteTable.Part::keys)
@@ -94,7 +99,9 @@ final class RangeTasks {
     }
     Shard group = shards.get(task.getGroup());
     return switch (task.getKindCase()) {
-      case MEASURE -> measureHere(group, Protos.range(task.getMeasure()), Dispatcher.deadline(task.getTimeoutMillis()));
+      case MEASURE ->
+          measureHere(
+              group, Protos.range(task.getMeasure()), Dispatcher.deadline(task.getTimeoutMillis()));
       case FIRST_PIECE -> firstPieceHere(group, Protos.range(task.getFirstPiece()));
       case MIGRATE -> migrateHere(table, task.getMigrate());
       case TIDY -> tidyHere(table, group);
@@ -105,7 +112,9 @@ final class RangeTasks {
   private static ResultProto.Builder measureHere(Shard group, KeyRange keys, Deadline deadline) {
     long ts =
         Waiting.until(
-            deadline, group.timestamps().find(keys, ReadOptions.linearizable(), deadline), UnavailableException::new);
+            deadline,
+            group.timestamps().find(keys, ReadOptions.linearizable(), deadline),
+            UnavailableException::new);
     RangeSizes sizes = new RangeSizes();
     try (MvccCursor cursor = group.store().openCursor(keys, ts, false)) {
       while (cursor.next()) {

@@ -22,13 +22,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of the catalog, version 2, or 3 while it has splits; integers big-endian:
+ * The bytes of the catalog, version 2, or 3 while it has splits, or 4 once it has notes. Version 4
+ * needs feature level 3. Integers are big-endian:
  *
  * <pre>
  *   catalog := u8 version  u32 groups group*  u32 firsts first*  u32 helds held*
  *              u32 formers former*  u32 wanteds wanted*  u32 pieces piece*  bytes problem
  *                                                            one piece at most; the problem in UTF-8
- *              [ u32 splits bytes* ]                           in version 3; rising
+ *              [ u32 splits bytes* ]                           from version 3 on; rising
+ *              [ notes ]                                       in version 4
+ *   notes   := u64 spreadAt
  *   group   := bytes                                           its name in UTF-8
  *   first   := bytes start  u32 group                          as held
  *   held    := bytes start  u32 group  u64 since               rising; the first at the empty key
@@ -43,13 +46,18 @@ final class RouteFormat {
 
   private static final byte VERSION = 2;
   private static final byte VERSION_WITH_SPLITS = 3;
+  private static final byte VERSION_WITH_NOTES = 4;
 
   private RouteFormat() {}
 
   static byte[] encode(RouteTable table) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeByte(table.splits().isEmpty() ? VERSION : VERSION_WITH_SPLITS);
+      byte format =
+          !table.notes().equals(GroupNotes.NONE)
+              ? VERSION_WITH_NOTES
+              : table.splits().isEmpty() ? VERSION : VERSION_WITH_SPLITS;
+      out.writeByte(format);
       out.writeInt(table.groups().size());
       for (String group : table.groups()) {
         write(out, group.getBytes(UTF_8));
@@ -93,16 +101,27 @@ final class RouteFormat {
         out.writeLong(piece.number());
       }
       write(out, table.problem().getBytes(UTF_8));
-      if (!table.splits().isEmpty()) {
+      if (format >= VERSION_WITH_SPLITS) {
         out.writeInt(table.splits().size());
         for (byte[] split : table.splits()) {
           write(out, split);
         }
       }
+      if (format == VERSION_WITH_NOTES) {
+        write(out, table.notes());
+      }
     } catch (IOException e) {
       throw new UncheckedIOException("writing to an array", e);
     }
     return bytes.toByteArray();
+  }
+
+  private static void write(DataOutputStream out, GroupNotes notes) throws IOException {
+    out.writeLong(notes.spreadAt());
+  }
+
+  private static GroupNotes notes(ByteBuffer in) {
+    return new GroupNotes(in.getLong());
   }
 
   private static void write(DataOutputStream out, KeyRange range) throws IOException {
@@ -126,7 +145,7 @@ final class RouteFormat {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
       byte format = in.get();
-      if (format != VERSION && format != VERSION_WITH_SPLITS) {
+      if (format < VERSION || format > VERSION_WITH_NOTES) {
         throw new StoreCorruptException(
             "this release of Kvorum does not know version " + format + " of the routes", null);
       }
@@ -142,6 +161,7 @@ final class RouteFormat {
           many(in, next -> new Piece(range(next), next.getInt(), next.getInt(), next.getLong()));
       String problem = new String(present(in), UTF_8);
       List<byte[]> splits = format == VERSION ? List.of() : many(in, RouteFormat::present);
+      GroupNotes notes = format == VERSION_WITH_NOTES ? notes(in) : GroupNotes.NONE;
       if (in.hasRemaining() || pieces.size() > 1) {
         throw new StoreCorruptException("the catalog of routes holds what it must not", null);
       }
@@ -154,15 +174,7 @@ final class RouteFormat {
       }
       wanted.removeIf(one -> one.number() < 0);
       return new RouteTable(
-          version,
-          first,
-          groups,
-          held,
-          formers,
-          wanted,
-          pieces,
-          problem,
-          splits);
+          version, first, groups, held, formers, wanted, pieces, problem, splits, notes);
     } catch (BufferUnderflowException e) {
       throw new StoreCorruptException("the catalog of routes cannot be read", e);
     } catch (IllegalArgumentException e) {

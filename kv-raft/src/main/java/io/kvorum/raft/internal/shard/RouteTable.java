@@ -6,7 +6,6 @@ import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.Routes;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -18,7 +17,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One version of the catalog: which group holds which keys, which ones did before, and what is to
@@ -73,6 +71,7 @@ final class RouteTable {
   private final List<Piece> pieces;
   private final String problem;
   private final List<byte[]> splits;
+  private final GroupNotes notes;
   private final Routes routes;
   private final long lastChange;
 
@@ -90,8 +89,10 @@ final class RouteTable {
       List<Held> held,
       List<Former> formers,
       List<Wanted> wanted,
-      List<Piece> pieces, String problem,
-      List<byte[]> splits) {
+      List<Piece> pieces,
+      String problem,
+      List<byte[]> splits,
+      GroupNotes notes) {
     this.version = version;
     this.first = first;
     this.groups = List.copyOf(groups);
@@ -101,13 +102,15 @@ final class RouteTable {
     this.pieces = List.copyOf(pieces);
     this.problem = problem;
     this.splits = List.copyOf(splits);
+    this.notes = notes;
     this.routes = routes(held, groups);
     for (int i = 0; i < splits.size(); i++) {
       checkRises(i == 0 ? FIRST_KEY : splits.get(i - 1), splits.get(i));
     }
     formers.forEach(former -> checkGroup(former.group(), groups));
     wanted.forEach(one -> checkGroup(one.to(), groups));
-    for (Piece piece : pieces) { checkGroup(piece.from(), groups);
+    for (Piece piece : pieces) {
+      checkGroup(piece.from(), groups);
       checkGroup(piece.to(), groups);
     }
     this.lastChange = held.stream().mapToLong(Held::since).max().orElse(0);
@@ -163,7 +166,8 @@ final class RouteTable {
     for (Routes.Part part : routes.parts(KeyRange.all())) {
       held.add(new Held(start(part.range()), groups.indexOf(part.group()), 0));
     }
-    return new RouteTable(0, routes, groups, held, List.of(), List.of(), List.of(), "", List.of());
+    return new RouteTable(
+        0, routes, groups, held, List.of(), List.of(), List.of(), "", List.of(), GroupNotes.NONE);
   }
 
   /** 1 or more once it is stored. */
@@ -201,7 +205,9 @@ final class RouteTable {
     return wanted;
   }
 
-  List<Piece> pieces() { return pieces; }
+  List<Piece> pieces() {
+    return pieces;
+  }
 
   String problem() {
     return problem;
@@ -209,6 +215,20 @@ final class RouteTable {
 
   List<byte[]> splits() {
     return splits;
+  }
+
+  GroupNotes notes() {
+    return notes;
+  }
+
+  /** Whether the first group of the nodes is one of the groups. That never changes. */
+  boolean hasFirst() {
+    return notes.spreadAt() != 0;
+  }
+
+  /** The groups without that one. */
+  List<String> furtherGroups() {
+    return groups().stream().filter(group -> !group.equals(Sharding.FIRST)).toList();
   }
 
   /** Which group holds which keys now. */
@@ -373,11 +393,18 @@ final class RouteTable {
 
   // ---- changing ------------------------------------------------------------------------------
 
+  /** The same with other notes. */
+  RouteTable noting(GroupNotes next) {
+    return new RouteTable(
+        version, first, groups, held, formers, wanted, pieces, problem, splits, next);
+  }
+
   /** The same with one more group, which holds nothing yet. */
   RouteTable withGroup(String name) {
     List<String> more = new ArrayList<>(groups);
     more.add(name);
-    return new RouteTable(version, first, more, held, formers, wanted, pieces, problem, splits);
+    return new RouteTable(
+        version, first, more, held, formers, wanted, pieces, problem, splits, notes);
   }
 
   /** The same with a range that begins at a key; this one if the key is a split already. */
@@ -385,7 +412,7 @@ final class RouteTable {
     NavigableSet<byte[]> all = sorted(splits);
     return all.add(key)
         ? new RouteTable(
-            version, first, groups, held, formers, wanted, pieces, problem, List.copyOf(all))
+            version, first, groups, held, formers, wanted, pieces, problem, List.copyOf(all), notes)
         : this;
   }
 
@@ -399,7 +426,8 @@ final class RouteTable {
     }
     all.add(new Wanted(keys, to, version + 1));
     List<byte[]> others = splits.stream().filter(split -> !keys.contains(split)).toList();
-    return new RouteTable(version, first, groups, held, formers, all, pieces, problem, others);
+    return new RouteTable(
+        version, first, groups, held, formers, all, pieces, problem, others, notes);
   }
 
   /** The same without a wish, which has come true. */
@@ -407,14 +435,14 @@ final class RouteTable {
     List<Wanted> rest = new ArrayList<>(wanted);
     rest.remove(done);
     String left = rest.isEmpty() ? "" : problem;
-    return new RouteTable(version, first, groups, held, formers, rest, pieces, left, splits);
+    return new RouteTable(version, first, groups, held, formers, rest, pieces, left, splits, notes);
   }
 
   /** The same after an attempt has failed; this one if that is no news. */
   RouteTable failing(String why) {
     return why.equals(problem) || (wanted.isEmpty() && pieces.isEmpty())
         ? this
-        : new RouteTable(version, first, groups, held, formers, wanted, pieces, why, splits);
+        : new RouteTable(version, first, groups, held, formers, wanted, pieces, why, splits, notes);
   }
 
   /** The attempt that the next version of the catalog would begin. */
@@ -426,12 +454,14 @@ final class RouteTable {
   RouteTable moving(Piece piece) {
     List<Piece> all = new ArrayList<>(besides(piece));
     all.add(piece);
-    return new RouteTable(version, first, groups, held, formers, wanted, all, problem, splits);
+    return new RouteTable(
+        version, first, groups, held, formers, wanted, all, problem, splits, notes);
   }
 
   /** The same after a piece has stayed where it was. */
   RouteTable resting(Piece piece) {
-    return new RouteTable(version, first, groups, held, formers, wanted, besides(piece), problem, splits);
+    return new RouteTable(
+        version, first, groups, held, formers, wanted, besides(piece), problem, splits, notes);
   }
 
   private List<Piece> besides(Piece piece) {
@@ -468,7 +498,8 @@ final class RouteTable {
     List<Former> readable =
         before.stream().filter(former -> isNeeded(former, before, now, oldest)).toList();
     String left = wanted.size() > 1 ? problem : ""; // it may be that of another wish
-    return new RouteTable(version, first, groups, joined, readable, wanted, besides(done), left, splits);
+    return new RouteTable(
+        version, first, groups, joined, readable, wanted, besides(done), left, splits, notes);
   }
 
   /*

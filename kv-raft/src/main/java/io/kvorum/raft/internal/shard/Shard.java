@@ -73,11 +73,16 @@ record Shard(
     } catch (OutcomeUnknownException e) {
       throw GroupIds.ofAll(e, this);
     } catch (UnavailableException e) {
-      throw WrongShardException.isReasonOf(e)
-          ? new UnavailableException(
-              "the key has moved to another group while the value was sent; send it again", e)
-          : e;
+      throw ofStream(e);
     }
+  }
+
+  /** The refusal of a value that came as a stream, which cannot be read again. */
+  static UnavailableException ofStream(UnavailableException e) {
+    return WrongShardException.isReasonOf(e)
+        ? new UnavailableException(
+            "the key has moved to another group while the value was sent; send it again", e)
+        : e;
   }
 
   /** Names the group in a transaction's id. */
@@ -108,7 +113,8 @@ record Shard(
 
   /** The same, for work that must fail at once without a leader. */
   String requireLeader() {
-    return leader().orElseThrow(() -> new UnavailableException("group " + name + " has no leader", null));
+    return leader()
+        .orElseThrow(() -> new UnavailableException("group " + name + " has no leader", null));
   }
 
   long lastCommitTs() {

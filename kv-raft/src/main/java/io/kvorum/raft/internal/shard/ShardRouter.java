@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -34,11 +35,14 @@ import org.jspecify.annotations.Nullable;
 /** The router of the sharded store: it follows the catalog. Thread-safe. */
 public final class ShardRouter implements Router {
 
+  private static final Duration REFRESH = Duration.ofSeconds(5);
+
   private final Shards shards;
   private final Rerouting rerouting;
   private final Subscriptions subscriptions;
   private final StoreLeases leases;
   private final MapPrefixes prefixes = new MapPrefixes();
+  private final AtomicBoolean refreshing = new AtomicBoolean();
 
   ShardRouter(SingleGroup first, Shards shards, Subscriptions subscriptions) {
     this.shards = shards;
@@ -52,6 +56,7 @@ public final class ShardRouter implements Router {
                 keys ->
                     shards.table().routes().parts(keys).stream().map(Routes.Part::group).toList(),
                 group -> shards.get(group).writes());
+    leases.whenDetached(this::refresh);
   }
 
   /**
@@ -84,6 +89,32 @@ public final class ShardRouter implements Router {
   public <T extends @Nullable Object> CompletableFuture<T> callAsync(
       Deadline deadline, Function<Routing, CompletableFuture<T>> call) {
     return rerouting.callAsync(deadline, table -> call.apply(new ByTable(table)));
+  }
+
+  Shards shards() {
+    return shards;
+  }
+
+  /** Whether this store is that of the first group, too. */
+  public boolean hasFirst() {
+    return shards.table().hasFirst();
+  }
+
+  /** Reads the catalog in the background, if it has a newer version than this process knows. */
+  public void follow(long version) {
+    if (version > shards.catalog().knownVersion()) {
+      refresh();
+    }
+  }
+
+  /* After a failure, the next sign of a change asks again. */
+  void refresh() {
+    if (refreshing.compareAndSet(false, true)) {
+      CompletableFuture<?> unused =
+          CompletableFuture.completedFuture(Deadline.after(REFRESH))
+              .thenCompose(shards.catalog()::newest)
+              .whenComplete((table, error) -> refreshing.set(false));
+    }
   }
 
   @Override

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.api.GroupExistsException;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReadOptions;
@@ -11,6 +11,9 @@ import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
@@ -37,6 +40,9 @@ import java.util.function.ToLongFunction;
 /** The store over several groups, as one node has it. Thread-safe. */
 public final class Sharding {
 
+  /** The name of the first group in routes. No further group can have it. */
+  public static final String FIRST = "(first)";
+
   private static final long MOVING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final Duration ANSWER = Duration.ofSeconds(5);
 
@@ -46,6 +52,7 @@ public final class Sharding {
   private final Function<String, Optional<GroupClient>> replicas;
   private final Shards shards;
   private final ShardRouter router;
+  private final FirstGroupRoutes firstRoutes;
   private final RangeTasks tasks;
   private final MigrationScheduler migrations;
   private final AtomicBoolean looking = new AtomicBoolean();
@@ -79,6 +86,7 @@ public final class Sharding {
     this.replicas = replicas;
     this.shards = new Shards(first.router(), catalog, replicas, elsewhere, numbers);
     this.router = new ShardRouter(first.router(), shards, first.watches());
+    this.firstRoutes = new FirstGroupRoutes(first, catalog);
     this.tasks = new RangeTasks(first.server().self(), shards, first.seat().links());
     this.migrations = new MigrationScheduler(first.server().self(), shards, tasks);
     this.scheduler = scheduler;
@@ -89,6 +97,10 @@ public final class Sharding {
   /** Has the node answer for the store; before its first group starts. */
   public void register() {
     tasks.register(first.dispatcher());
+    first.dispatcher().markResults(firstRoutes::mark);
+    first.backups().refuseAloneWhen(() -> firstRoutes.isSpread(0));
+    first.kv().routeBy(new SpreadingRouter(first.router(), firstRoutes, deadline -> router));
+    boolean unused = firstRoutes.isSpread(0);
   }
 
   /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
@@ -99,13 +111,17 @@ public final class Sharding {
 
   /* A catalog that comes with a checkpoint is not told; the next look finds it. */
   private void follow() {
-    if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) { migrations.dispatch(); }
+    boolean unused = firstRoutes.isSpread(0);
+    if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) {
+      migrations.dispatch();
+    }
   }
 
   /* It may wait for other nodes; the next look then comes later. */
   private void look() {
     if (looking.compareAndSet(false, true)) {
       try {
+        firstRoutes.look();
         if (catalog.load().isPresent()) {
           shards.sweep();
           migrations.look();
@@ -131,7 +147,7 @@ public final class Sharding {
    *     them, nodes could ask each other in a circle
    */
   public TimestampSource timestampsOf(String group, ReadProto.Scope scope) {
-    if (replicas.apply(group).isEmpty()) {
+    if (!group.equals(FIRST) && replicas.apply(group).isEmpty()) {
       throw new UnavailableException(
           "replica " + first.server().self() + " of group " + group + " cannot answer yet", null);
     }
@@ -167,9 +183,9 @@ public final class Sharding {
         .orElse(false);
   }
 
-  /** The groups that have routes, as far as this node knows. Asks no other node. */
+  /** The further groups that have routes, as far as this node knows. Asks no other node. */
   public List<String> knownGroups() {
-    return catalog.known().map(RouteTable::groups).orElse(List.of());
+    return catalog.known().map(RouteTable::furtherGroups).orElse(List.of());
   }
 
   /** The routes, linearizable; empty while nobody has defined them. */
@@ -185,10 +201,14 @@ public final class Sharding {
    */
   public void define(Routes routes) {
     Deadline deadline = Deadline.after(timeout);
-    if (catalog.awaitNewest(deadline).isEmpty()) {
+    boolean isNew = catalog.awaitNewest(deadline).isEmpty();
+    if (isNew) {
       routes.groups().forEach(group -> StrayKeys.checkRoutes(shards.get(group), routes, deadline));
     }
     RouteTable table = RouteTable.first(routes);
+    if (isNew && routes.groups().contains(FIRST)) {
+      table = table.noting(new GroupNotes(lastOfFirstAlone(deadline)));
+    }
     try {
       table = catalog.replace(table, deadline);
     } catch (WriteConflictException e) {
@@ -200,13 +220,26 @@ public final class Sharding {
     migrations.holdFirst(table, deadline);
   }
 
+  private long lastOfFirstAlone(Deadline deadline) {
+    first.writes().awaitLevel(Request.PLACEMENT_LEVEL, deadline);
+    // The log of an idle group stands still.
+    Reply unused =
+        Waiting.until(
+            deadline, first.urgently(new Request.Clock(0), deadline), UnavailableException::new);
+    long ts = find(first.readTimestamps(), deadline);
+    if (shards.get(FIRST).held().stamp() != 0 && catalog.load().isEmpty()) {
+      throw new InvalidArgumentException(
+          "the first group was restored from one group of a sharded store, and cannot get routes");
+    }
+    return ts;
+  }
+
   /** All groups as one store. */
   public ReplicatedKv kv() {
     if (catalog.known().isEmpty()) {
       Object unused = catalog.awaitNewest(Deadline.after(timeout));
     }
-    Object unused = shards.table();
-    return first.router().client(router, timeout);
+    return shards.table().hasFirst() ? first.kv() : first.router().client(router, timeout);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#balance}. */
@@ -247,7 +280,8 @@ public final class Sharding {
       long firstTs = find(first.readTimestamps(), deadline);
       long ts = find(shards.globalTimestamps(), deadline);
       if (catalog.requireNewest(deadline).version() == before.version()) {
-        return new Moment(ts, firstTs, new TreeSet<>(before.groups()));
+        return new Moment(
+            ts, before.hasFirst() ? ts : firstTs, new TreeSet<>(before.furtherGroups()));
       }
       Waiting.pause(MOVING_NANOS, "while keys were moved");
     }
@@ -266,9 +300,7 @@ public final class Sharding {
   private static String underWay(RouteTable table) {
     List<String> groups =
         table.wanted().stream()
-            
-            .filter(
-                one -> !MigrationScheduler.isThere(table, one.keys(), table.nameOf(one.to())))
+            .filter(one -> !MigrationScheduler.isThere(table, one.keys(), table.nameOf(one.to())))
             .map(one -> table.nameOf(one.to()))
             .distinct()
             .toList();

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** The groups that hold the keys together, as this node reaches them. Thread-safe. */
 final class Shards implements AutoCloseable {
 
+  private final SingleGroup first;
   private final Catalog catalog;
   private final Function<String, Optional<GroupClient>> replicas;
   private final Function<String, RemoteGroup> elsewhere;
@@ -57,9 +58,12 @@ final class Shards implements AutoCloseable {
       Function<String, RemoteGroup> elsewhere,
       ToLongFunction<String> numbers) {
     this.catalog = catalog;
-    this.replicas = replicas;
+    this.first = first;
+    this.replicas =
+        name -> name.equals(Sharding.FIRST) ? Optional.of(first.group()) : replicas.apply(name);
     this.elsewhere = elsewhere;
-    this.numbers = numbers;
+    this.numbers =
+        name -> name.equals(Sharding.FIRST) ? first.group().number() : numbers.applyAsLong(name);
     this.scheduler = first.scheduler();
     this.counts = first.observation().counts();
     this.threads = first.threads();
@@ -109,6 +113,11 @@ final class Shards implements AutoCloseable {
             () ->
                 new UnavailableException(
                     "no routes are defined: no group holds the keys yet", null));
+  }
+
+  /** The first group, if it has routes: then its store and the sharded one are the same. */
+  Optional<SingleGroup> routedFirst() {
+    return table().hasFirst() ? Optional.of(first) : Optional.empty();
   }
 
   Catalog catalog() {

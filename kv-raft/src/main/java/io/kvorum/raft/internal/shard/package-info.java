@@ -34,6 +34,10 @@
  * <i>s</i> to the new one. No commit of the piece can be missed or seen twice: the former group
  * makes none after it has given the piece away, and the new one none before it has taken it.
  *
+ * <p><b>The first group</b> is a store of its own, unless it gets the first routes with all keys.
+ * Then it is a group like the others, and its clients change over, see {@link
+ * io.kvorum.raft.internal.shard.SpreadingRouter}.
+ *
  * <p><b>Moves that fail.</b> An attempt may end anywhere, also with the node that makes it. It
  * stays in the catalog until somebody knows how it has ended, see {@link
  * io.kvorum.raft.internal.shard.RangeMigration#recall}; moves of other keys go on meanwhile. As

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tool;
 
-import io.kvorum.raft.internal.backup.GroupsArchiver;
-import java.nio.file.Path;
-import java.time.Instant;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.blob.LocalBlobs;
 import io.kvorum.raft.internal.blob.NodeBlobs;
+import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.client.WriteLimits;
 import io.kvorum.raft.internal.health.Observation;
@@ -27,12 +26,15 @@ import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.shard.ShardRouter;
+import io.kvorum.raft.internal.shard.SpreadingRouter;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.raft.internal.watch.Subscriptions;
 import io.kvorum.raft.observe.HealthAnswer;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -97,10 +99,12 @@ public final class RemoteCluster implements AutoCloseable {
   private final Map<String, RemoteGroup> further = new ConcurrentHashMap<>();
   private volatile @Nullable RemoteGroup first;
   private volatile @Nullable ShardRouter sharded;
+
   private volatile boolean closed;
 
   // guarded by this
   private final Map<RemoteGroup, SingleGroup> routers = new HashMap<>();
+  private @Nullable Router whole;
 
   /**
    * For a command: connects to the first of these nodes that answers, whatever its cluster. That
@@ -222,6 +226,11 @@ public final class RemoteCluster implements AutoCloseable {
   /* Also while no call is made: the members may be replaced one by one, the seeds among them. */
   private void look() {
     groups().forEach(RemoteGroup::look);
+    ShardRouter router = sharded;
+    RemoteGroup catalog = first;
+    if (router != null && catalog != null) { // a group that is gone could not send it there
+      router.follow(catalog.routes().version());
+    }
   }
 
   private List<RemoteGroup> groups() {
@@ -289,7 +298,16 @@ public final class RemoteCluster implements AutoCloseable {
       remote.awaitLevel(Deadline.after(settings.timeout()));
     }
     SingleGroup router = router(remote, group);
-    return router.client(router, settings.timeout());
+    return router.client(group == null ? whole(router, remote) : router, settings.timeout());
+  }
+
+  private synchronized Router whole(SingleGroup alone, RemoteGroup remote) {
+    Router kept = whole;
+    if (kept == null) {
+      kept = new SpreadingRouter(alone, remote.routes(), this::shardRouter);
+      whole = kept;
+    }
+    return kept;
   }
 
   /**
@@ -298,6 +316,11 @@ public final class RemoteCluster implements AutoCloseable {
    * @throws UnavailableException if no routes are defined
    */
   public ReplicatedKv sharded() {
+    ShardRouter router = shardRouter(Deadline.after(settings.timeout()));
+    return router.hasFirst() ? kv(null) : router(first(), null).client(router, settings.timeout());
+  }
+
+  private ShardRouter shardRouter(Deadline deadline) {
     SingleGroup catalog = router(first(), null);
     ShardRouter router = sharded;
     if (router == null) { // it waits for the catalog, so not under the lock
@@ -308,9 +331,9 @@ public final class RemoteCluster implements AutoCloseable {
                   this::further,
                   name -> NodeSettings.groupId(cluster, name).getMostSignificantBits(),
                   context.subscriptions(),
-                  Deadline.after(settings.timeout())));
+                  deadline));
     }
-    return catalog.client(router, settings.timeout());
+    return router;
   }
 
   private synchronized ShardRouter keep(ShardRouter made) {
@@ -321,7 +344,8 @@ public final class RemoteCluster implements AutoCloseable {
 
   /** As {@link io.kvorum.raft.KvGroups#backup}, into a folder of this host. */
   public Instant backupAll(Path folder) {
-    return GroupsArchiver.once(id, new RemoteGroups(replica(null), first(), this::further, settings.timeout()), folder);
+    return GroupsArchiver.once(
+        id, new RemoteGroups(replica(null), first(), this::further, settings.timeout()), folder);
   }
 
   /** The longest value that is written as one. */

@@ -4,19 +4,19 @@ package io.kvorum.raft.internal.tool;
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Moment;
+import io.kvorum.raft.internal.node.GroupFolder;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.remote.RemoteGroup;
+import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
-import java.util.TreeSet;
-import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
-import io.kvorum.raft.internal.remote.RemoteReplica;
-import io.kvorum.raft.internal.remote.RemoteGroup;
 import java.util.HashMap;
-import io.kvorum.raft.internal.node.GroupFolder;
-import java.util.Set;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Function;
-import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 
 /** The groups of a running store, as a backup sees them that the kv command writes. One thread. */
 final class RemoteGroups implements GroupsArchiver.Groups {
@@ -32,7 +32,11 @@ final class RemoteGroups implements GroupsArchiver.Groups {
    * @param node finds the moments
    * @param further the way to a further group
    */
-  RemoteGroups(RemoteReplica node, RemoteGroup first, Function<String, RemoteGroup> further, Duration timeout) {
+  RemoteGroups(
+      RemoteReplica node,
+      RemoteGroup first,
+      Function<String, RemoteGroup> further,
+      Duration timeout) {
     this.node = node;
     this.first = first.log();
     this.further = further;

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.tool;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.GroupStepProto;
 import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerRequest;
@@ -65,6 +66,21 @@ public final class RunningRoutes {
                         .setKeys(Protos.range(keys))
                         .setGroup(group)
                         .setTimeoutMillis(timeout.toMillis())));
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#FIRST}. */
+  public void spread() {
+    take("", GroupStepProto.newBuilder().setSpread(true));
+  }
+
+  /** See {@link io.kvorum.raft.KvCluster#createGroup}. */
+  public void create(String group) {
+    take(group, GroupStepProto.newBuilder().setCreate(true));
+  }
+
+  private void take(String group, GroupStepProto.Builder step) {
+    step.setGroup(group).setTimeoutMillis(timeout.toMillis());
+    Object unused = ask(CallEffect.CHANGES, CallProto.newBuilder().setGroupStep(step));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#split}. */

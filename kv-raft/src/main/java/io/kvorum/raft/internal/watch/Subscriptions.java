@@ -67,6 +67,11 @@ public class Subscriptions {
       CommitReader reader,
       LongFunction<CompletableFuture<Long>> whenReached,
       ProgressTimer progress) {
+    if (subscriber instanceof SpreadingWatch watch) {
+      SpreadingWatch.Reader both = watch.reader(reader, whenReached);
+      subscribe(watch.subscriber(), both, both::whenReached, progress);
+      return;
+    }
     Subscription subscription =
         new Subscription(subscriber, reader, progress, whenReached, threads, this::ended);
     open.add(subscription);

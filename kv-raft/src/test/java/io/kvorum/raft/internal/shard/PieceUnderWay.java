@@ -22,6 +22,7 @@ public final class PieceUnderWay {
     StateReads.Routes stored = StateReads.routes(first.state().store()).orElseThrow();
     RouteTable table = RouteFormat.decode(stored.version(), stored.content());
     return new Request.Routes(
-        stored.version(), RouteFormat.encode(table.wanting(keys, to).moving(table.attempt(keys, from, to))));
+        stored.version(),
+        RouteFormat.encode(table.wanting(keys, to).moving(table.attempt(keys, from, to))));
   }
 }

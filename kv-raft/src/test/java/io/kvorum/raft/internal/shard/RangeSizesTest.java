@@ -3,10 +3,10 @@ package io.kvorum.raft.internal.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.ByteBuffer;
-import org.junit.jupiter.api.Test;
-import java.util.List;
 import io.kvorum.raft.internal.shard.RangeSizes.Slice;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 final class RangeSizesTest {
 

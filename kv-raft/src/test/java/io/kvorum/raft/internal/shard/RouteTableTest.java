@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.function.IntToLongFunction;
 import net.jqwik.api.ForAll;
@@ -100,7 +99,10 @@ final class RouteTableTest {
             List.of(new RouteTable.Held(new byte[0], 1, 50)),
             List.of(),
             List.of(),
-            List.of(), "", List.of());
+            List.of(),
+            "",
+            List.of(),
+            GroupNotes.NONE);
     assertThatThrownBy(() -> moved.writersAfter(range(0, 1), 49))
         .isInstanceOf(ReadTimestampCompactedException.class);
 
@@ -142,7 +144,8 @@ final class RouteTableTest {
         .extracting(part -> part.keys().end())
         .containsExactly(key(1), key(3), key(6), key(7), key(8), null);
 
-    RouteTable moved = split.wanting(range(7, 8), 0).moved(split.attempt(range(7, 8), 2, 0), 5, group -> 0);
+    RouteTable moved =
+        split.wanting(range(7, 8), 0).moved(split.attempt(range(7, 8), 2, 0), 5, group -> 0);
     assertThat(stored(3, moved).splits()).containsExactly(key(1), key(8));
   }
 
@@ -163,7 +166,8 @@ final class RouteTableTest {
 
   @Test
   void anAttemptThatFailedHoldsUpItsOwnKeysOnly() {
-    RouteTable both = stored(4, FIRST.withGroup("d").wanting(range(0, 3), 1).wanting(range(7, 9), 3));
+    RouteTable both =
+        stored(4, FIRST.withGroup("d").wanting(range(0, 3), 1).wanting(range(7, 9), 3));
     RouteTable.Piece one = both.attempt(range(0, 2), 0, 1);
     RouteTable failed = stored(6, both.moving(one).failing("lost"));
     RouteTable.Piece other = failed.attempt(range(7, 8), 2, 3);
@@ -198,7 +202,11 @@ final class RouteTableTest {
   @Test
   void whatIsCutOrNewerIsRefused() {
     RouteTable table =
-        FIRST.withGroup("d").wanting(range(1, 4), 3).moving(FIRST.attempt(range(1, 2), 0, 3)).failing("it was raining");
+        FIRST
+            .withGroup("d")
+            .wanting(range(1, 4), 3)
+            .moving(FIRST.attempt(range(1, 2), 0, 3))
+            .failing("it was raining");
     byte[] bytes = RouteFormat.encode(table);
 
     assertThat(RouteFormat.encode(RouteFormat.decode(7, bytes))).isEqualTo(bytes);
@@ -208,10 +216,10 @@ final class RouteTableTest {
       assertThatThrownBy(() -> RouteFormat.decode(1, cut))
           .isInstanceOf(StoreCorruptException.class);
     }
-    bytes[0] = 4;
+    bytes[0] = 5;
     assertThatThrownBy(() -> RouteFormat.decode(1, bytes))
         .isInstanceOf(StoreCorruptException.class)
-        .hasMessageContaining("version 4");
+        .hasMessageContaining("version 5");
     assertThat(new String(bytes, UTF_8)).contains("it was raining");
   }
 }
