@@ -61,6 +61,13 @@ final class GroupsCommandsTest {
       assertThat(unknown.code()).isEqualTo(FAILED);
       assertThat(unknown.err()).contains("no node answers for group z");
       assertThat(Run.of("groups", "merge", "q", "--at", address).code()).isEqualTo(BAD_INPUT);
+
+      assertThat(Run.of("groups", "spread", "--at", address).err()).contains("other routes");
+      assertThat(Run.of("groups", "create", "c", "--at", address).err()).contains("replicas(count)");
+      assertThat(Run.of("groups", "retire", "b", "--at", address).err()).contains("still has a range");
+      assertThat(Run.of("groups", "move", "a", "--at", address).err()).isEmpty();
+      assertThat(Run.of("groups", "retire", "b", "--at", address).code()).isEqualTo(DONE);
+      assertThat(Run.of("groups", "move", "b", "--at", address).err()).contains("was retired");
     }
   }
 

@@ -88,7 +88,9 @@ public final class KvCluster {
     KvGroups.checkName(name);
     Deadline deadline = Deadline.after(timeout);
     checkPlaced();
-    while (!isEntered(name, deadline)) {
+    Object unused = sharding.placement(deadline); // brings the routes up to date, too
+sharding.checkNotRetired(name);
+while (!isEntered(name, deadline)) {
       pause(
           deadline,
           "group " + name + " was not created, because a node is silent or none takes replicas");

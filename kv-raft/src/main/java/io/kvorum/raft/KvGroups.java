@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
@@ -117,7 +118,7 @@ public final class KvGroups {
             host, first, port.first().links(), groups, sharding, this::takeUp, host.answerers());
     this.loop = new PlacementLoop(host, first, this, placement, sharding);
     this.cluster = new KvCluster(host, first, placement, sharding, loop);
-    sharding.register();
+    sharding.register(this::followCatalog);
     first.health().include(placement);
     first.membership().beforeRemoval(placement::release);
   }
@@ -347,7 +348,8 @@ public final class KvGroups {
     if (closed) {
       throw new UnavailableException("replica " + host.id() + " is closed", null);
     }
-    KvGroup known = groups.get(name);
+    sharding.checkNotRetired(name);
+KvGroup known = groups.get(name);
     if (known != null && known.failure().isEmpty()) {
       return known;
     } else if (known != null) {
@@ -488,6 +490,7 @@ public final class KvGroups {
       return;
     }
     checkName(name);
+sharding.checkNotRetired(name);
     if (!groups.containsKey(name) && !sharding.isAnswered(name)) {
       throw new UnknownGroupException(
           "no node answers for group " + name + "; this one hosts " + groups.keySet());
@@ -507,8 +510,7 @@ public final class KvGroups {
    * @param deleteData whether the group's data on this node is deleted; if not, {@link #add} brings
    *     it back
    * @throws UnknownGroupException if this node does not host it
-   * @throws InvalidArgumentException if it has {@link #route routes}, for good, and this node is a
-   *     member
+   * @throws InvalidArgumentException if it has {@link #route routes} and this node is a member; {@link #retire} ends such a group
    * @throws UnavailableException if the routes cannot be read now
    */
   public void remove(String name, boolean deleteData) {
@@ -526,6 +528,45 @@ public final class KvGroups {
       }
       drop(group, deleteData);
     }
+  }
+
+  /**
+   * Ends a group that has {@link #route routes} and holds no keys any more, on all nodes and for
+   * good. The group need not have a majority. Each node deletes its replica when it hears of this.
+   * The call may be repeated.
+   *
+   * <p>The old versions of its former keys go with it: a read, page or watch from before they were
+   * moved ends with ReadTimestampCompactedException. To avoid that, let the retention pass first.
+   * The name cannot be used again, so take calls of {@link #add} and {@link KvCluster#createGroup}
+   * with it out of your service.
+   *
+   * @throws InvalidArgumentException if the group has no routes, holds a range, or is to get one
+   * @throws UnavailableException if a group that holds keys does not answer before the timeout, or a
+   *     transaction or move still depends on this group; the message says which
+   */
+  public void retire(String name, Duration timeout) {
+    checkName(name);
+    sharding.retire(name, timeout);
+  }
+
+  private void followCatalog() {
+    for (KvGroup group : groups.values()) {
+      if (sharding.isRetired(group.name()) && !isNamesake(group)) {
+        synchronized (changes) {
+          if (!closed && groups.containsValue(group)) {
+            LOG.info("{}: group {} is retired, and is deleted here", host.id(), group.name());
+            drop(group, true);
+          }
+        }
+      }
+    }
+  }
+
+  /* Release 0.2 let other nodes make a second group of the name, which was never told of routes. */
+  private static boolean isNamesake(KvGroup group) {
+    return group.failure().isEmpty()
+        && group.replica().hasTakenPart()
+        && StateReads.twoPhases(group.replica().state().store()).holdingsTs() == 0;
   }
 
   /** Deletes a replica that its group does not count any more. */
@@ -567,7 +608,7 @@ public final class KvGroups {
       throw new InvalidArgumentException(
           "the first group begins with all keys: call route(Routes.all(FIRST)), and then move keys");
     }
-    routes.groups().forEach(this::find);
+    routes.groups().stream().filter(name -> !sharding.isRetired(name)).forEach(this::find);
     placement.checkUnique(routes.groups());
     sharding.define(routes);
   }

@@ -86,7 +86,8 @@ final class RouteCalls {
     switch (step.getKindCase()) {
       case SPREAD -> groups.route(Routes.all(KvGroups.FIRST));
       case CREATE -> groups.cluster().createGroup(step.getGroup(), timeout);
-      case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
+      case RETIRE -> groups.retire(step.getGroup(), timeout);
+case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
     }
     return ResultProto.newBuilder();
   }

@@ -82,6 +82,16 @@ public final class GroupsCommand {
     return with(nodes, routes -> routes.create(group));
   }
 
+  /** {@code kv groups retire}. */
+  @Command(
+      name = "retire",
+      mixinStandardHelpOptions = true,
+      description = "Ends a group that holds no keys any more; all nodes delete their replicas.",
+      footer = {"", "The group need not have a majority. Its name cannot be used again."})
+  int retire(@Parameters(paramLabel = "GROUP", description = "its name") String group, @Mixin MemberOptions nodes) {
+    return with(nodes, routes -> routes.retire(group));
+  }
+
   /** {@code kv groups move}. */
   @Command(
       name = "move",

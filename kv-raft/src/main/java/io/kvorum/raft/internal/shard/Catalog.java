@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
@@ -129,10 +130,20 @@ final class Catalog {
   }
 
   /** The catalog of placement, as far as it was applied here. */
-  PlacementCatalog placement() {
-    return StateReads.placement(first.store())
+  PlacementCatalog placement() { return StateReads.placement(first.store())
         .map(stored -> PlacementCatalog.decode(stored.version(), stored.content()))
+        .map(this::withoutRetired)
         .orElse(PlacementCatalog.NONE);
+  }
+
+  private PlacementCatalog withoutRetired(PlacementCatalog stored) {
+    RouteTable table = known;
+    if (table == null || table.notes().retired().isEmpty()) {
+      return stored;
+    }
+    PlacementProto.Builder content = stored.content().toBuilder();
+    table.notes().retired().forEach(content::removeGroups);
+    return new PlacementCatalog(stored.version(), content.build());
   }
 
   /** Replaces a version of the catalog of placement; throws as {@link #replace} does. */

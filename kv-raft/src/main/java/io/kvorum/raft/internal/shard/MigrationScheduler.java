@@ -178,12 +178,19 @@ final class MigrationScheduler {
 
   /* The number of the wish. */
   private long want(KeyRange keys, String group, Deadline deadline) {
-    if (!catalog.requireNewest(deadline).groups().contains(group)) {
+    if (catalog.requireNewest(deadline).ordinalOf(group) < 0) {
       join(group, deadline);
       RouteTable unused =
           catalog.change(now -> now.ordinalOf(group) < 0 ? now.withGroup(group) : now, deadline);
     }
-    return catalog.change(now -> now.wanting(keys, now.ordinalOf(group)), deadline).version() + 1;
+    return catalog.change(now -> wanting(now, keys, group), deadline).version() + 1;
+  }
+
+  private static RouteTable wanting(RouteTable table, KeyRange keys, String group) {
+    if (table.isRetired(group)) {
+      throw Sharding.retired(group);
+    }
+    return table.wanting(keys, table.ordinalOf(group));
   }
 
   /* From now on nothing can be written there but through the store of all groups. */

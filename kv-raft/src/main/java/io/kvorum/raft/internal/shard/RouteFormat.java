@@ -3,6 +3,8 @@ package io.kvorum.raft.internal.shard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.TreeSet;
+import java.util.Set;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreCorruptException;
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *                                                            one piece at most; the problem in UTF-8
  *              [ u32 splits bytes* ]                           from version 3 on; rising
  *              [ notes ]                                       in version 4
- *   notes   := u64 spreadAt
+ *   notes   := u64 spreadAt  u32 retireds group*
  *   group   := bytes                                           its name in UTF-8
  *   first   := bytes start  u32 group                          as held
  *   held    := bytes start  u32 group  u64 since               rising; the first at the empty key
@@ -58,8 +60,8 @@ final class RouteFormat {
               ? VERSION_WITH_NOTES
               : table.splits().isEmpty() ? VERSION : VERSION_WITH_SPLITS;
       out.writeByte(format);
-      out.writeInt(table.groups().size());
-      for (String group : table.groups()) {
+      out.writeInt(table.names().size());
+      for (String group : table.names()) {
         write(out, group.getBytes(UTF_8));
       }
       List<Routes.Part> first = table.first().parts(KeyRange.all());
@@ -67,7 +69,7 @@ final class RouteFormat {
       for (Routes.Part part : first) {
         byte[] start = part.range().start();
         write(out, start == null ? new byte[0] : start);
-        out.writeInt(table.groups().indexOf(part.group()));
+        out.writeInt(table.names().indexOf(part.group()));
       }
       out.writeInt(table.held().size());
       for (Held held : table.held()) {
@@ -118,10 +120,14 @@ final class RouteFormat {
 
   private static void write(DataOutputStream out, GroupNotes notes) throws IOException {
     out.writeLong(notes.spreadAt());
+    out.writeInt(notes.retired().size());
+    for (String group : new TreeSet<>(notes.retired())) {
+      write(out, group.getBytes(UTF_8));
+    }
   }
 
   private static GroupNotes notes(ByteBuffer in) {
-    return new GroupNotes(in.getLong());
+    return new GroupNotes(in.getLong(), Set.copyOf(many(in, next -> new String(present(next), UTF_8))));
   }
 
   private static void write(DataOutputStream out, KeyRange range) throws IOException {

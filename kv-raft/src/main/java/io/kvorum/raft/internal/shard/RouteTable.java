@@ -20,8 +20,7 @@ import java.util.function.IntToLongFunction;
 
 /**
  * One version of the catalog: which group holds which keys, which ones did before, and what is to
- * be moved. Groups are numbered in the order in which they came, and stay, so that the ids of
- * writes name them for good. Immutable.
+ * be moved. Groups are numbered in the order in which they came, and keep their ordinal when they are retired, so that the ids of writes name them for good. Immutable.
  */
 final class RouteTable {
 
@@ -72,7 +71,8 @@ final class RouteTable {
   private final String problem;
   private final List<byte[]> splits;
   private final GroupNotes notes;
-  private final Routes routes;
+  private final List<String> active;
+private final Routes routes;
   private final long lastChange;
 
   /**
@@ -103,7 +103,9 @@ final class RouteTable {
     this.problem = problem;
     this.splits = List.copyOf(splits);
     this.notes = notes;
+    this.active = groups.stream().filter(group -> !notes.retired().contains(group)).toList();
     this.routes = routes(held, groups);
+    check(active.containsAll(routes.groups()), "a retired group holds keys");
     for (int i = 0; i < splits.size(); i++) {
       checkRises(i == 0 ? FIRST_KEY : splits.get(i - 1), splits.get(i));
     }
@@ -179,8 +181,18 @@ final class RouteTable {
     return first;
   }
 
+  /** The groups that are not retired. */
   List<String> groups() {
+    return active;
+  }
+
+  /** All groups that there ever were, by their ordinals. */
+  List<String> names() {
     return groups;
+  }
+
+  boolean isRetired(String group) {
+    return notes.retired().contains(group);
   }
 
   /** The name of the group with an ordinal. */
@@ -291,8 +303,17 @@ final class RouteTable {
     return formers.stream()
         .filter(former -> former.until() > ts && former.keys().contains(start(segment)))
         .min(Comparator.comparingLong(Former::until))
-        .map(former -> new Part(segment, groups.get(former.group()), true))
+        .map(former -> new Part(segment, holder(former, ts), true))
         .orElseThrow(() -> new ReadTimestampCompactedException(ts, now.since()));
+  }
+
+  /* The old versions of a retired group are gone with it. */
+  private String holder(Former former, long ts) {
+    String group = groups.get(former.group());
+    if (isRetired(group)) {
+      throw new ReadTimestampCompactedException(ts, former.until());
+    }
+    return group;
   }
 
   /** Since when a group holds all keys of a range that one group holds now. */
@@ -324,7 +345,7 @@ final class RouteTable {
       long from = ts;
       for (Former former : later) {
         if (former.keys().contains(start(segment))) {
-          found.merge(groups.get(former.group()), from, Math::min);
+          found.merge(holder(former, ts), from, Math::min);
           from = former.until();
         }
       }
@@ -507,7 +528,7 @@ final class RouteTable {
    * keys of that time. So the entry stays until the later ones refuse that time, too.
    */
   private boolean isNeeded(Former former, List<Former> all, Routes now, IntToLongFunction oldest) {
-    IntPredicate answers = group -> oldest.applyAsLong(group) < former.until();
+    IntPredicate answers = group -> !isRetired(groups.get(group)) && oldest.applyAsLong(group) < former.until();
     return answers.test(former.group())
         || now.parts(former.keys()).stream()
             .anyMatch(part -> answers.test(groups.indexOf(part.group())))

@@ -59,6 +59,7 @@ public final class Sharding {
   private final Scheduler scheduler;
   private final CallThreads threads;
   private final Duration timeout;
+private volatile Runnable hosting = () -> {};
 
   /**
    * @param first this node's replica of its first group, which holds the catalog
@@ -94,8 +95,13 @@ public final class Sharding {
     this.timeout = timeout;
   }
 
-  /** Has the node answer for the store; before its first group starts. */
-  public void register() {
+  /**
+   * Has the node answer for the store; before its first group starts.
+   *
+   * @param followCatalog runs every second while there are routes, and may wait
+   */
+  public void register(Runnable followCatalog) {
+    hosting = followCatalog;
     tasks.register(first.dispatcher());
     first.dispatcher().markResults(firstRoutes::mark);
     first.backups().refuseAloneWhen(() -> firstRoutes.isSpread(0));
@@ -123,7 +129,8 @@ public final class Sharding {
       try {
         firstRoutes.look();
         if (catalog.load().isPresent()) {
-          shards.sweep();
+          hosting.run();
+shards.sweep();
           migrations.look();
         }
       } finally {
@@ -207,7 +214,7 @@ public final class Sharding {
     }
     RouteTable table = RouteTable.first(routes);
     if (isNew && routes.groups().contains(FIRST)) {
-      table = table.noting(new GroupNotes(lastOfFirstAlone(deadline)));
+      table = table.noting(GroupNotes.NONE.spread(lastOfFirstAlone(deadline)));
     }
     try {
       table = catalog.replace(table, deadline);
@@ -310,6 +317,30 @@ public final class Sharding {
     return "keys are moving to "
         + String.join(", ", groups)
         + (table.problem().isEmpty() ? "" : "; the last attempt failed: " + table.problem());
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#retire}. */
+  public void retire(String group, Duration patience) {
+    Deadline deadline = Deadline.after(patience);
+    first.writes().awaitLevel(Request.PLACEMENT_LEVEL, deadline);
+    new Retirement(shards, group, deadline).run();
+  }
+
+  /** Whether a group is retired, as far as this node knows. Asks no other node. */
+  public boolean isRetired(String group) {
+    return catalog.known().filter(table -> table.isRetired(group)).isPresent();
+  }
+
+  /** Refuses the name of such a group. */
+  public void checkNotRetired(String group) {
+    if (isRetired(group)) {
+      throw retired(group);
+    }
+  }
+
+  static InvalidArgumentException retired(String group) {
+    return new InvalidArgumentException(
+        "group " + group + " was retired, and its name is not used again; choose another name");
   }
 
   /** See {@link io.kvorum.raft.KvGroups#split}. */

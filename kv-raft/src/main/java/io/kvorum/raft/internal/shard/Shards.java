@@ -68,7 +68,7 @@ final class Shards implements AutoCloseable {
     this.counts = first.observation().counts();
     this.threads = first.threads();
     this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.users());
-    this.recovery = new TransactionRecovery(this::byNumber, lockResolver);
+    this.recovery = new TransactionRecovery(this::byNumber, this::isRetired, lockResolver);
     this.transactions =
         new Transactions(
             new DistributedBackend(this, first.transactions().storeId().sharded()),
@@ -85,6 +85,10 @@ final class Shards implements AutoCloseable {
 
   /** Finishes what nodes have left behind that are gone. */
   void sweep() {
+    for (String group : table().notes().retired()) {
+      known.remove(group);
+      Optional.ofNullable(far.remove(group)).ifPresent(RemoteGroup::close);
+    }
     Set<Long> silent = new HashSet<>();
     for (String group : table().groups()) {
       replicas.apply(group).ifPresent(own -> sweep(group, own, silent));
@@ -152,7 +156,7 @@ final class Shards implements AutoCloseable {
   }
 
   private Shard shard(String name, GroupClient access) {
-    int ordinal = catalog.known().map(table -> table.groups().indexOf(name)).orElse(-1);
+    int ordinal = catalog.known().map(table -> table.ordinalOf(name)).orElse(-1);
     OwnedRanges held = new OwnedRanges(access.store());
     return new Shard(
         name, ordinal, access, held, reads(access, held), reads(access, null), scheduler, counts);
@@ -183,8 +187,7 @@ final class Shards implements AutoCloseable {
 
   /** By its place among the groups; empty if there is none. */
   Optional<Shard> get(int ordinal) {
-    List<String> names = table().groups();
-    return ordinal < 0 || ordinal >= names.size()
+    List<String> names = table().names(); return ordinal < 0 || ordinal >= names.size() || table().isRetired(names.get(ordinal))
         ? Optional.empty()
         : Optional.of(get(names.get(ordinal)));
   }
@@ -199,6 +202,10 @@ final class Shards implements AutoCloseable {
 
   List<Shard> all() {
     return table().groups().stream().map(this::get).toList();
+  }
+
+  private boolean isRetired(long number) {
+    return table().notes().retired().stream().anyMatch(name -> numbers.applyAsLong(name) == number);
   }
 
   private Optional<GroupClient> byNumber(long number) {

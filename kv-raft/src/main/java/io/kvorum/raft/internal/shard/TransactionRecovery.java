@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import java.util.function.LongPredicate;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.LogTime;
@@ -37,9 +38,11 @@ final class TransactionRecovery {
   private static final Duration TIMEOUT = EVERY;
 
   private final LongFunction<Optional<GroupClient>> groups;
-  private final LockResolver lockResolver;
+  private final LongPredicate isRetired;
+private final LockResolver lockResolver;
 
-  TransactionRecovery(LongFunction<Optional<GroupClient>> groups, LockResolver lockResolver) {
+  TransactionRecovery(LongFunction<Optional<GroupClient>> groups, LongPredicate isRetired, LockResolver lockResolver) {
+this.isRetired = isRetired;
     this.groups = groups;
     this.lockResolver = lockResolver;
   }
@@ -80,7 +83,8 @@ final class TransactionRecovery {
     Deadline deadline = Deadline.after(TIMEOUT);
     List<CompletableFuture<Long>> told =
         end.participants().stream()
-            .map(this::replica)
+            .filter(number -> !isRetired.test(number)) // its part had ended before its keys left
+.map(this::replica)
             .map(
                 participant ->
                     participant.isEmpty()
@@ -98,6 +102,10 @@ final class TransactionRecovery {
 
   /* One that its coordinator has never heard of is aborted there first, so that it never will be more. */
   private void settleOld(GroupClient group, TransactionId id, long ageMillis, Set<Long> silent) {
+    if (isRetired.test(id.high())) { // prepared by old routes, after all that it has decided had ended
+      CompletableFuture<Long> unused = LockResolver.tell(group, id, false, Deadline.after(TIMEOUT));
+      return;
+    }
     Optional<GroupClient> coordinator = replica(id.high());
     if (coordinator.isEmpty()
         || coordinator.get().equals(group)

@@ -78,6 +78,11 @@ public final class RunningRoutes {
     take(group, GroupStepProto.newBuilder().setCreate(true));
   }
 
+  /** See {@link io.kvorum.raft.KvGroups#retire}. */
+  public void retire(String group) {
+    take(group, GroupStepProto.newBuilder().setRetire(true));
+  }
+
   private void take(String group, GroupStepProto.Builder step) {
     step.setGroup(group).setTimeoutMillis(timeout.toMillis());
     Object unused = ask(CallEffect.CHANGES, CallProto.newBuilder().setGroupStep(step));

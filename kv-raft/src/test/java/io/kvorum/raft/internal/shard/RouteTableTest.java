@@ -127,6 +127,24 @@ final class RouteTableTest {
   }
 
   @Test
+  void theTimeOfARetiredHolderIsRefusedAndNotAskedOfAnother() {
+    RouteTable moved =
+        FIRST
+            .moved(new RouteTable.Piece(range(0, 3), 0, 1, 1), 50, group -> 0)
+            .moved(new RouteTable.Piece(range(0, 3), 1, 2, 2), 70, group -> 0);
+    RouteTable table =
+        stored(4, moved.noting(moved.notes().retiring("a")))
+            .moved(new RouteTable.Piece(range(8, 9), 2, 1, 5), 90, group -> 0);
+
+    assertThat(table.groups()).containsExactly("b", "c");
+    assertThat(table.ordinalOf("c")).isEqualTo(2);
+    assertThat(table.parts(range(0, 1), 60)).extracting(RouteTable.Part::group).containsExactly("b");
+    assertThatThrownBy(() -> table.parts(range(0, 1), 40)).isInstanceOf(ReadTimestampCompactedException.class);
+    assertThatThrownBy(() -> table.writersAfter(range(0, 1), 40)).isInstanceOf(ReadTimestampCompactedException.class);
+    assertThatThrownBy(() -> table.noting(table.notes().retiring("b"))).hasMessageContaining("a retired group holds keys");
+  }
+
+  @Test
   void aLaterWishTakesThePlaceOfEarlierOnes() {
     RouteTable table = FIRST.wanting(range(1, 9), 2).wanting(range(3, 5), 0);
 
