@@ -63,8 +63,10 @@ final class GroupsCommandsTest {
       assertThat(Run.of("groups", "merge", "q", "--at", address).code()).isEqualTo(BAD_INPUT);
 
       assertThat(Run.of("groups", "spread", "--at", address).err()).contains("other routes");
-      assertThat(Run.of("groups", "create", "c", "--at", address).err()).contains("replicas(count)");
-      assertThat(Run.of("groups", "retire", "b", "--at", address).err()).contains("still has a range");
+      assertThat(Run.of("groups", "create", "c", "--at", address).err())
+          .contains("replicas(count)");
+      assertThat(Run.of("groups", "retire", "b", "--at", address).err())
+          .contains("still has a range");
       assertThat(Run.of("groups", "move", "a", "--at", address).err()).isEmpty();
       assertThat(Run.of("groups", "retire", "b", "--at", address).code()).isEqualTo(DONE);
       assertThat(Run.of("groups", "move", "b", "--at", address).err()).contains("was retired");
@@ -127,6 +129,9 @@ final class GroupsCommandsTest {
       String backups = folder.resolve("backups").toString();
       assertThat(Run.of("backup", backups, "--at", address, "--sharded").out())
           .contains("holds all groups");
+      assertThat(Run.of("groups", "restore", "b", backups, "--at", address).err())
+          .contains("a majority of group b answers");
+      assertThat(Run.of("groups", "join", "b", "--at", address).code()).isEqualTo(DONE);
       Path restored = folder.resolve("restored");
       assertThat(Run.of("restore", backups, restored.toString()).code()).isEqualTo(DONE);
       assertThat(Run.of("get", "x", "--dir", restored.resolve("groups/b").toString()).out())

@@ -89,8 +89,8 @@ public final class KvCluster {
     Deadline deadline = Deadline.after(timeout);
     checkPlaced();
     Object unused = sharding.placement(deadline); // brings the routes up to date, too
-sharding.checkNotRetired(name);
-while (!isEntered(name, deadline)) {
+    sharding.checkNotRetired(name);
+    while (!isEntered(name, deadline)) {
       pause(
           deadline,
           "group " + name + " was not created, because a node is silent or none takes replicas");

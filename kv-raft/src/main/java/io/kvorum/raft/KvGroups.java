@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
@@ -18,15 +18,20 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.backup.Restore;
 import io.kvorum.raft.internal.node.GroupFolder;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Joining;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.node.RestoredDirectory;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.remote.ClientContext;
@@ -34,8 +39,10 @@ import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.shard.GroupForks;
 import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.ArgumentChecks;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -93,6 +100,7 @@ public final class KvGroups {
   private final PlacementLoop loop;
   private final KvCluster cluster;
   private final Object changes = new Object();
+  private final Object restoring = new Object(); // taken before changes
   private final SortedMap<String, KvGroup> groups = new ConcurrentSkipListMap<>();
   private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
   private boolean closed; // guarded by changes
@@ -132,6 +140,7 @@ public final class KvGroups {
   void start() {
     synchronized (changes) {
       try {
+        DurableFiles.deleteTree(GroupFolder.scratch(host.directory()).path());
         for (GroupFolder folder : GroupFolder.all(host.directory().root())) {
           groups.put(folder.name(), startAgain(folder));
         }
@@ -147,6 +156,10 @@ public final class KvGroups {
     sharding.start();
     placement.start();
     loop.start();
+  }
+
+  Sharding sharding() {
+    return sharding;
   }
 
   KvCluster cluster() {
@@ -349,7 +362,7 @@ public final class KvGroups {
       throw new UnavailableException("replica " + host.id() + " is closed", null);
     }
     sharding.checkNotRetired(name);
-KvGroup known = groups.get(name);
+    KvGroup known = groups.get(name);
     if (known != null && known.failure().isEmpty()) {
       return known;
     } else if (known != null) {
@@ -490,7 +503,7 @@ KvGroup known = groups.get(name);
       return;
     }
     checkName(name);
-sharding.checkNotRetired(name);
+    sharding.checkNotRetired(name);
     if (!groups.containsKey(name) && !sharding.isAnswered(name)) {
       throw new UnknownGroupException(
           "no node answers for group " + name + "; this one hosts " + groups.keySet());
@@ -510,7 +523,8 @@ sharding.checkNotRetired(name);
    * @param deleteData whether the group's data on this node is deleted; if not, {@link #add} brings
    *     it back
    * @throws UnknownGroupException if this node does not host it
-   * @throws InvalidArgumentException if it has {@link #route routes} and this node is a member; {@link #retire} ends such a group
+   * @throws InvalidArgumentException if it has {@link #route routes} and this node is a member;
+   *     {@link #retire} ends such a group
    * @throws UnavailableException if the routes cannot be read now
    */
   public void remove(String name, boolean deleteData) {
@@ -541,24 +555,129 @@ sharding.checkNotRetired(name);
    * with it out of your service.
    *
    * @throws InvalidArgumentException if the group has no routes, holds a range, or is to get one
-   * @throws UnavailableException if a group that holds keys does not answer before the timeout, or a
-   *     transaction or move still depends on this group; the message says which
+   * @throws UnavailableException if a group that holds keys does not answer before the timeout, or
+   *     a transaction or move still depends on this group; the message says which
    */
   public void retire(String name, Duration timeout) {
     checkName(name);
     sharding.retire(name, timeout);
   }
 
-  private void followCatalog() {
-    for (KvGroup group : groups.values()) {
-      if (sharding.isRetired(group.name()) && !isNamesake(group)) {
-        synchronized (changes) {
-          if (!closed && groups.containsValue(group)) {
-            LOG.info("{}: group {} is retired, and is deleted here", host.id(), group.name());
-            drop(group, true);
-          }
-        }
+  /**
+   * Brings back a group with {@link #route routes} that has lost its majority for good, from the
+   * newest state in a backup. This node becomes its only member; the others {@link #join} it, or
+   * get it by placement. The other groups go on meanwhile. Every node sets its old replica of the
+   * group aside, in {@code outdated/} of its data directory.
+   *
+   * <p>Later writes to the group are lost, also its part of a transaction whose other parts stay.
+   * If a replica is left, {@link Recovery#open(Path, String)} usually loses less.
+   *
+   * @param source the folder of {@link #backup} or {@link #keepBackups}, or a backup of this group
+   *     alone
+   * @return the last commit that was restored
+   * @throws GroupExistsException if a majority of the group answers
+   * @throws InvalidArgumentException if the group has no routes, there is no backup of it, or keys
+   *     have moved to it or from it since the backup; nothing was changed
+   * @throws io.kvorum.api.StoreCorruptException if the backup is damaged; nothing was changed
+   */
+  public Commit restore(String name, Path source) {
+    checkName(name);
+    ArgumentChecks.notNull(source, "source");
+    first.state().serving().check();
+    if (!sharding.isRouted(name)) {
+      throw new InvalidArgumentException(
+          "group " + name + " has no routes; restore its backup as a new cluster");
+    }
+    first
+        .writes()
+        .awaitLevel(Request.PLACEMENT_LEVEL, Deadline.after(host.settings().requestTimeout()));
+    synchronized (restoring) {
+      try {
+        return restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));
+      } catch (IOException e) {
+        throw failed(name, e);
       }
+    }
+  }
+
+  private Commit restoreLost(String name, Path source) throws IOException {
+    GroupFolder scratch = GroupFolder.scratch(host.directory());
+    checkLost(name);
+    Deadline lookAgain = Deadline.after(host.settings().requestTimeout());
+    try {
+      Commit last =
+          RestoredDirectory.fillInCluster(
+              alone(new GroupFolder(name, scratch.path())),
+              host.blobs().store(),
+              source,
+              store -> sharding.forks().checkRanges(name, store));
+      if (lookAgain.hasPassed()) { // its members may have come back meanwhile
+        checkLost(name);
+      }
+      synchronized (changes) {
+        first.state().serving().check();
+        Optional.ofNullable(groups.get(name)).ifPresent(old -> drop(old, false));
+        GroupFolder.of(host.directory(), name).replaceBy(scratch);
+        KvGroup unused = join(name); // it starts alone, as after a recovery
+      }
+      return last;
+    } finally {
+      DurableFiles.deleteTree(scratch.path());
+    }
+  }
+
+  private void checkLost(String name) {
+    if (sharding.isAnswered(name)) {
+      throw new GroupExistsException(
+          "a majority of group " + name + " answers, so it is not restored; nothing was changed");
+    }
+  }
+
+  private void followCatalog() {
+    GroupForks forks = sharding.forks();
+    for (KvGroup group : groups.values()) {
+      String name = group.name();
+      try {
+        Lineage lineage =
+            group.failure().isEmpty()
+                ? Lineage.of(group.replica().state().store())
+                : new Lineage(List.of());
+        if ((sharding.isRetired(name) || forks.isOutdated(name, lineage)) && !isNamesake(group)) {
+          endOld(group, sharding.isRetired(name));
+        } else {
+          forks.note(name, lineage);
+        }
+      } catch (IllegalStateException e) {
+        LOG.debug("{}: group {} was closed while it was looked at", host.id(), name, e);
+      } catch (KvException e) { // the next look tries again, and the other groups do not wait
+        host.scheduler().report(e);
+      }
+    }
+  }
+
+  private void endOld(KvGroup group, boolean isRetired) {
+    synchronized (changes) {
+      if (closed || !groups.containsValue(group)) {
+        return;
+      } else if (isRetired) {
+        LOG.info("{}: group {} is retired, and is deleted here", host.id(), group.name());
+        drop(group, true);
+      } else {
+        LOG.warn(
+            "{}: group {} was recovered or restored; its old replica is set aside",
+            host.id(),
+            group.name());
+        setAside(group);
+      }
+    }
+  }
+
+  private void setAside(KvGroup group) {
+    drop(group, false);
+    try {
+      GroupFolder.of(host.directory(), group.name()).setAside();
+    } catch (IOException e) {
+      throw failed(group.name(), e);
     }
   }
 

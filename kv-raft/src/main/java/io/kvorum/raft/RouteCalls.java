@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
@@ -12,6 +13,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.service.Dispatcher;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.Executor;
@@ -87,7 +89,14 @@ final class RouteCalls {
       case SPREAD -> groups.route(Routes.all(KvGroups.FIRST));
       case CREATE -> groups.cluster().createGroup(step.getGroup(), timeout);
       case RETIRE -> groups.retire(step.getGroup(), timeout);
-case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
+      case RESTORE -> {
+        Commit last = groups.restore(step.getGroup(), Path.of(step.getRestore()));
+        return ResultProto.newBuilder().setTimestamp(last.timestamp());
+      }
+      case JOIN -> {
+        String unused = groups.join(step.getGroup()).awaitLeader(timeout);
+      }
+      case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
     }
     return ResultProto.newBuilder();
   }

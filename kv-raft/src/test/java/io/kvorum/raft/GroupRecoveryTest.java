@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
@@ -19,7 +20,9 @@ import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,6 +82,52 @@ class GroupRecoveryTest {
       KvGroup restarted = nodes.start(1, 3).groups().add("b", nodes.members(2));
       assertThat(restarted.kv().get(IN_B)).isEqualTo(bytes("after"));
       assertThat(restarted.members()).containsOnlyKeys("n1", "n2");
+    }
+  }
+
+  @Test
+  void aGroupIsRestoredIntoItsStoreAndItsOldReplicasAreSetAside() throws IOException {
+    try (ThreeNodes nodes = new ThreeNodes(folder)) {
+      KvNode n1 = nodes.start(1, 3);
+      KvNode n2 = nodes.start(2, 3);
+      KvNode n3 = nodes.start(3, 3);
+      KvGroup unused = n1.groups().add("b", nodes.members(2));
+      String unusedLeader = n2.groups().add("b", nodes.members(2)).awaitLeader(PATIENCE);
+      unusedLeader = n3.groups().add("a", "n3=" + nodes.address(3)).awaitLeader(PATIENCE);
+      KvGroups groups = n3.groups();
+      groups.route(ROUTES);
+      ReplicatedKv kv = groups.sharded();
+      Path backups = folder.resolve("backups");
+      writeBoth(kv, "kept");
+      Instant unusedMoment = groups.backup(backups);
+      assertThatThrownBy(() -> groups.restore("b", backups))
+          .isInstanceOf(GroupExistsException.class);
+      assertThatThrownBy(() -> groups.restore("c", backups)).hasMessageContaining("no routes");
+      assertThatThrownBy(() -> groups.restore("b", folder.resolve("none")))
+          .hasMessageContaining("no backup");
+      assertThatThrownBy(
+              () ->
+                  groups
+                      .sharding()
+                      .forks()
+                      .checkRanges("b", groups.get("a").replica().state().store()))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("have moved since");
+      kv.put(IN_B, bytes("lost"));
+      n2.close();
+
+      groups.restore("b", backups);
+
+      assertThat(kv.get(IN_B)).isEqualTo(bytes("kept"));
+      writeBoth(kv, "after");
+      await().atMost(PATIENCE).until(() -> Files.exists(nodes.dir(1).resolve("groups/b/REMOVED")));
+      assertThat(DurableFiles.list(nodes.dir(1).resolve("outdated"))).hasSize(1);
+      assertThat(n1.groups().sharded().get(IN_B)).isEqualTo(bytes("after"));
+      KvNode back = nodes.start(2, 3);
+      await().atMost(PATIENCE).until(() -> Files.exists(nodes.dir(2).resolve("groups/b/REMOVED")));
+      KvGroup joined = back.groups().join("b");
+      await().atMost(PATIENCE).until(() -> joined.ready().isYes());
+      assertThat(joined.kv().get(IN_B)).isEqualTo(bytes("after"));
     }
   }
 

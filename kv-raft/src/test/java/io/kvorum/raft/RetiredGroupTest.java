@@ -7,32 +7,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.api.StoreFailedException;
-import io.kvorum.api.Mutation;
-import java.nio.file.Files;
-import java.time.Duration;
-import io.kvorum.api.Routes;
-import io.kvorum.raft.internal.runtime.Deadline;
-import java.util.Arrays;
-import io.kvorum.api.ReadOptions;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.wire.Reply;
-import java.nio.file.Path;
-import java.time.Instant;
-import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.wire.TransactionId;
-import io.kvorum.fsm.wire.Outcome;
-import org.junit.jupiter.api.Tag;
 import io.kvorum.api.InvalidArgumentException;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.Test;
-import io.kvorum.api.ReplicatedKv;
-import java.io.IOException;
 import io.kvorum.api.KeyRange;
-import java.util.List;
-import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Routes;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.runtime.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A group whose keys have all left. */
 @Timeout(240)
@@ -48,7 +48,8 @@ final class RetiredGroupTest {
   @Test
   void oneWithoutAMajorityIsRetiredAndDeletedOnEveryNode() throws IOException {
     try (ThreeNodes nodes = new ThreeNodes(folder);
-        KvorumClient client = KvorumClient.builder().seeds(nodes.address(1)).requestTimeout(PATIENCE).start()) {
+        KvorumClient client =
+            KvorumClient.builder().seeds(nodes.address(1)).requestTimeout(PATIENCE).start()) {
       KvNode n1 = nodes.start(1, 3);
       KvNode n2 = nodes.start(2, 3);
       KvNode n3 = nodes.start(3, 3);
@@ -57,11 +58,15 @@ final class RetiredGroupTest {
       String unusedLeader = n3.groups().add("b", ofB).awaitLeader(PATIENCE);
       unusedLeader = n1.groups().add("a", nodes.members(1)).awaitLeader(PATIENCE);
       KvGroups groups = n1.groups();
-      assertThatThrownBy(() -> groups.retire("b", PATIENCE)).isInstanceOf(InvalidArgumentException.class).hasMessageContaining("no routes");
+      assertThatThrownBy(() -> groups.retire("b", PATIENCE))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("no routes");
       groups.route(ROUTES);
       ReplicatedKv idle = client.sharded();
       long written = idle.put(Z, Z).timestamp();
-      assertThatThrownBy(() -> groups.retire("b", PATIENCE)).isInstanceOf(InvalidArgumentException.class).hasMessageContaining("still has a range");
+      assertThatThrownBy(() -> groups.retire("b", PATIENCE))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("still has a range");
       groups.move(KeyRange.all(), "a", PATIENCE);
       n3.close();
 
@@ -71,14 +76,22 @@ final class RetiredGroupTest {
       groups.route(ROUTES); // as at each start
       await().atMost(PATIENCE).until(() -> n2.groups().all().isEmpty());
       ReplicatedKv impatient = idle.withTimeout(Duration.ofSeconds(1)); // it may not have heard yet
-      await().atMost(PATIENCE).ignoreException(UnavailableException.class).until(() -> Arrays.equals(impatient.get(Z), Z));
-      assertThatThrownBy(() -> groups.sharded().get(Z, ReadOptions.at(written))).isInstanceOf(ReadTimestampCompactedException.class);
+      await()
+          .atMost(PATIENCE)
+          .ignoreException(UnavailableException.class)
+          .until(() -> Arrays.equals(impatient.get(Z), Z));
+      assertThatThrownBy(() -> groups.sharded().get(Z, ReadOptions.at(written)))
+          .isInstanceOf(ReadTimestampCompactedException.class);
       assertThatThrownBy(() -> n2.groups().add("b", ofB)).hasMessageContaining("was retired");
       Instant unusedMoment = groups.backup(folder.resolve("backups")); // it needs every group
 
       KvNode back = nodes.start(3, 3);
-      await().atMost(PATIENCE).until(() -> back.groups().all().isEmpty() && !Files.exists(nodes.dir(3).resolve("groups/b/store")));
-      
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  back.groups().all().isEmpty()
+                      && !Files.exists(nodes.dir(3).resolve("groups/b/store")));
     }
   }
 
@@ -93,13 +106,16 @@ final class RetiredGroupTest {
       groups.route(ROUTES);
       groups.move(KeyRange.all(), "a", PATIENCE);
       long number = b.replica().server().group().getMostSignificantBits();
-      boolean isLost = b.replica().state().serving().fail(new StoreFailedException("its disk is lost", null));
-assertThat(isLost).isTrue();
+      boolean isLost =
+          b.replica().state().serving().fail(new StoreFailedException("its disk is lost", null));
+      assertThat(isLost).isTrue();
       TransactionId undecided = prepare(a, number);
 
-      assertThatThrownBy(() -> groups.retire("b", Duration.ofSeconds(1))).isInstanceOf(UnavailableException.class);
+      assertThatThrownBy(() -> groups.retire("b", Duration.ofSeconds(1)))
+          .isInstanceOf(UnavailableException.class);
       assertThat(groups.all()).containsKey("b");
-      Object unused = a.replica().urgently(new Request.Abort(undecided), Deadline.after(PATIENCE)).join();
+      Object unused =
+          a.replica().urgently(new Request.Abort(undecided), Deadline.after(PATIENCE)).join();
       groups.retire("b", PATIENCE);
 
       unused = prepare(a, number); // by a node with old routes, which is then lost
@@ -111,8 +127,15 @@ assertThat(isLost).isTrue();
   private static TransactionId prepare(KvGroup group, long coordinator) {
     TransactionId id = TransactionId.decidedBy(coordinator);
     long now = group.kv().readTimestamp();
-    TransactionRequest write = new TransactionRequest(now, List.of(Mutation.put(A, A)), List.of(), List.of());
-    Reply reply = group.replica().writes().carryOut(new Request.Prepare(id, write, 0), Deadline.after(PATIENCE)).reply().join();
+    TransactionRequest write =
+        new TransactionRequest(now, List.of(Mutation.put(A, A)), List.of(), List.of());
+    Reply reply =
+        group
+            .replica()
+            .writes()
+            .carryOut(new Request.Prepare(id, write, 0), Deadline.after(PATIENCE))
+            .reply()
+            .join();
     assertThat(reply.outcomes().get(0)).isInstanceOf(Outcome.Prepared.class);
     return id;
   }

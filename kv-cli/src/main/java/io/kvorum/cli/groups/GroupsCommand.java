@@ -8,6 +8,7 @@ import io.kvorum.cli.data.RangeOptions;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.member.MemberOptions;
 import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.internal.backup.CommitTimes;
 import io.kvorum.raft.internal.tool.RunningGroup;
 import io.kvorum.raft.internal.tool.RunningRoutes;
 import java.util.Arrays;
@@ -88,8 +89,49 @@ public final class GroupsCommand {
       mixinStandardHelpOptions = true,
       description = "Ends a group that holds no keys any more; all nodes delete their replicas.",
       footer = {"", "The group need not have a majority. Its name cannot be used again."})
-  int retire(@Parameters(paramLabel = "GROUP", description = "its name") String group, @Mixin MemberOptions nodes) {
+  int retire(
+      @Parameters(paramLabel = "GROUP", description = "its name") String group,
+      @Mixin MemberOptions nodes) {
     return with(nodes, routes -> routes.retire(group));
+  }
+
+  /** {@code kv groups restore}. */
+  @Command(
+      name = "restore",
+      mixinStandardHelpOptions = true,
+      description =
+          "Brings a group that has lost its majority back from a backup, on the node of --at.",
+      footer = {
+        "",
+        "Later writes to the group are lost. If a replica is left, kv recover --group usually loses less."
+      })
+  int restore(
+      @Parameters(paramLabel = "GROUP", description = "its name") String group,
+      @Parameters(
+              paramLabel = "BACKUP",
+              description = "a folder of backups on the host of that node")
+          String backup,
+      @Mixin MemberOptions nodes) {
+    return with(
+        nodes,
+        routes ->
+            Terminal.of(spec)
+                .print(
+                    "restored group "
+                        + group
+                        + " up to "
+                        + CommitTimes.describe(routes.restore(group, backup))));
+  }
+
+  /** {@code kv groups join}. */
+  @Command(
+      name = "join",
+      mixinStandardHelpOptions = true,
+      description = "Has the node of --at take part in a further group that other nodes have.")
+  int join(
+      @Parameters(paramLabel = "GROUP", description = "its name") String group,
+      @Mixin MemberOptions nodes) {
+    return with(nodes, routes -> routes.join(group));
   }
 
   /** {@code kv groups move}. */

@@ -89,10 +89,10 @@ final class SpreadFirstGroupTest {
               .next()
               .orElseThrow();
       kv.watch(KeyRange.prefix(bytes("watched/")), kv.readTimestamp()).subscribe(watch);
-      }
+    }
 
-void start() {
-var unused = transfers.completeAsync(this::transfer, task -> new Thread(task).start());
+    void start() {
+      var unused = transfers.completeAsync(this::transfer, task -> new Thread(task).start());
     }
 
     /* Every kind of call. Each round adds one to both counters. */
@@ -146,7 +146,7 @@ var unused = transfers.completeAsync(this::transfer, task -> new Thread(task).st
       try (Service onNode = new Service("node", node.kv());
           Service onClient = new Service("client", client.kv())) {
         List<Service> services = List.of(onNode, onClient);
-services.forEach(Service::start);
+        services.forEach(Service::start);
         assertThatThrownBy(() -> groups.move(MOVED, "b", PATIENCE))
             .hasMessageContaining("no routes");
 
@@ -189,8 +189,10 @@ services.forEach(Service::start);
         assertThat(onClient.lease.lock("node", PATIENCE).token())
             .isGreaterThan(onNode.lock.token());
       }
-      assertThat(node.kv().scan(KeyRange.prefix(bytes("kvorum.lock/")), 9)).as("both leases have followed their keys").isEmpty();
-for (Consumer<ReplicatedKv> firstCall : firstCalls()) {
+      assertThat(node.kv().scan(KeyRange.prefix(bytes("kvorum.lock/")), 9))
+          .as("both leases have followed their keys")
+          .isEmpty();
+      for (Consumer<ReplicatedKv> firstCall : firstCalls()) {
         try (KvorumClient late = client(cluster)) {
           firstCall.accept(late.kv());
         }

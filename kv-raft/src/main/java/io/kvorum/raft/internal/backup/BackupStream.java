@@ -10,6 +10,7 @@ import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.MalformedCommandException;
 import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.raft.internal.blob.LocalBlobs;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -89,7 +90,7 @@ final class BackupStream {
    * @param in must support marks
    * @throws StoreCorruptException if a part was cut or changed
    */
-  static void read(InputStream in, CheckpointableStore store, BlobStore parts) throws IOException {
+  static void read(InputStream in, CheckpointableStore store, LocalBlobs parts) throws IOException {
     in.mark(MAGIC.length);
     if (Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
       try {
@@ -103,7 +104,7 @@ final class BackupStream {
     store.restore(in);
   }
 
-  private static void readParts(DataInputStream in, BlobStore parts) throws IOException {
+  private static void readParts(DataInputStream in, LocalBlobs parts) throws IOException {
     for (int next = in.readByte(); next != END; next = in.readByte()) {
       byte[] head = new byte[Blob.ENCODED_BYTES];
       in.readFully(head);

@@ -11,9 +11,11 @@ import io.kvorum.api.SnapshotFormatException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.BlobReads;
+import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.raft.internal.blob.LocalBlobs;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,7 +51,7 @@ public final class Restore {
    * @throws StoreCorruptException if a file was cut, changed or lost, naming it; or if the commits
    *     before the wanted one are not in the folder
    */
-  public static Commit fill(CheckpointableStore store, BlobStore parts, Path source, long upTo) {
+  public static Commit fill(CheckpointableStore store, LocalBlobs parts, Path source, long upTo) {
     boolean isFolder = Files.isDirectory(source) && !BackupNote.isBackup(source);
     if (!isFolder && upTo != MvccStore.LATEST) {
       throw new InvalidArgumentException(
@@ -75,13 +78,38 @@ public final class Restore {
    *     another group may have the rest of a transaction
    */
   public static Commit fillOneOfAll(
-      CheckpointableStore store, BlobStore parts, Path source, long moment) {
+      CheckpointableStore store, LocalBlobs parts, Path source, long moment) {
     fromFolder(store, parts, source, moment, true);
     return new Commit(store.lastCommitTs(), store.appliedPosition());
   }
 
+  /**
+   * The backups of one further group.
+   *
+   * @param source a folder of all groups, or what {@link #fill} takes
+   * @param first the lineage of the first group of the store that is to get the group
+   * @throws InvalidArgumentException if there are none, or the folder is of another store
+   */
+  public static Path ofGroup(Path source, String group, Lineage first) throws IOException {
+    Path own = source;
+    if (Moment.areIn(source)) {
+      UUID root = HistoryName.of(first).root();
+      if (new RestorePlan(Moment.ofFirst(source))
+          .backups().stream()
+              .map(BackupNote::history)
+              .anyMatch(history -> !history.isNone() && !history.root().equals(root))) {
+        throw new InvalidArgumentException(source + " holds the backups of another store");
+      }
+      own = Moment.of(source, group);
+    }
+    if (!Files.exists(own)) {
+      throw new InvalidArgumentException("there is no backup of group " + group + " in " + source);
+    }
+    return own;
+  }
+
   private static void fromFolder(
-      CheckpointableStore store, BlobStore parts, Path folder, long upTo, boolean isOfAll) {
+      CheckpointableStore store, LocalBlobs parts, Path folder, long upTo, boolean isOfAll) {
     try {
       RestorePlan plan = new RestorePlan(folder);
       BackupNote base = plan.base(upTo, BackupNote::verifyStore).orElseThrow(() -> noBase(plan));
@@ -140,7 +168,7 @@ public final class Restore {
   }
 
   private static void fillParts(
-      CheckpointableStore store, BlobStore parts, Path source, BackupNote base) {
+      CheckpointableStore store, LocalBlobs parts, Path source, BackupNote base) {
     Set<Blob> wanted = new LinkedHashSet<>();
     long unused = BlobReads.visit(store, wanted::add);
     Set<Blob> lost = new HashSet<>();
@@ -164,7 +192,7 @@ public final class Restore {
     }
   }
 
-  private static void stream(CheckpointableStore store, BlobStore parts, Path file) {
+  private static void stream(CheckpointableStore store, LocalBlobs parts, Path file) {
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file), 1 << 16)) {
       BackupStream.read(in, store, parts);
     } catch (SnapshotFormatException e) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.raft.internal.client.GroupWrites.Submitted;
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
 import io.kvorum.api.CommitEvent;

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.node;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -61,6 +62,11 @@ public record GroupFolder(String name, Path path) {
   /** The same in the data directory with this path. */
   public static GroupFolder of(Path node, String name) {
     return new GroupFolder(name, node.resolve(GROUPS).resolve(name));
+  }
+
+  /** Where a group is restored before it takes its place; no group has this name. */
+  public static GroupFolder scratch(DataDirectory node) {
+    return of(node, ".restoring");
   }
 
   /** Those that start with the node. */
@@ -151,6 +157,30 @@ public record GroupFolder(String name, Path path) {
     } else {
       DurableFiles.deleteTree(path);
     }
+  }
+
+  /**
+   * Moves what the node holds of the group to {@code outdated/} in its data directory, where
+   * nothing reads or deletes it. The group is then {@link #delete deleted} here. Durable on return.
+   */
+  public void setAside() throws IOException {
+    if (DurableFiles.list(path).stream().allMatch(note()::equals)) {
+      return;
+    }
+    Path groups = path.resolveSibling(".").normalize();
+    Path outdated = groups.resolveSibling("outdated");
+    DurableFiles.create(outdated);
+    DurableFiles.rename(path, outdated.resolve(name + "-" + Ticker.SYSTEM.epochMillis()));
+    DurableFiles.create(path); // syncs the parent
+    DurableFiles.replace(note(), new byte[0]);
+  }
+
+  /** Has a restored directory take the place of this one, and start with the node. */
+  public void replaceBy(GroupFolder restored) throws IOException {
+    setAside();
+    DurableFiles.deleteTree(path);
+    DurableFiles.rename(restored.path, path);
+    beginRecovered();
   }
 
   /** Ends a deletion that was cut short, if there is one: half of a directory must not start. */

@@ -12,6 +12,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.backup.Restore;
 import io.kvorum.raft.internal.blob.BlobStore;
+import io.kvorum.raft.internal.blob.LocalBlobs;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -20,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -56,6 +58,31 @@ public final class RestoredDirectory {
     }
     Path root = settings.dataDir().toAbsolutePath().normalize();
     return new RestoredDirectory(settings, root).fill(source, upTo);
+  }
+
+  /**
+   * Fills the empty directory of a further group, whose cluster goes on, with the newest state in a
+   * backup. Throws as {@link Restore#fill}.
+   *
+   * @param ofGroup name this node alone
+   * @param parts of the node
+   * @param check sees the store first, and may refuse it
+   * @return the last commit that was restored
+   */
+  public static Commit fillInCluster(
+      NodeSettings ofGroup, LocalBlobs parts, Path source, Consumer<CheckpointableStore> check)
+      throws IOException {
+    Path root = ofGroup.dataDir();
+    DurableFiles.create(root);
+    try (DirectoryLock lock = DirectoryLock.take(root);
+        CheckpointableStore store = StoppedReplica.openStore(root)) {
+      lock.mark();
+      Commit last = Restore.fill(store, parts, source, MvccStore.LATEST);
+      check.accept(store);
+      HistoryFork.beginInCluster(store, root, ofGroup.cluster());
+      ReplicaIdentity.write(root, ofGroup);
+      return last;
+    }
   }
 
   private Commit fill(Path source, long upTo) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
@@ -14,6 +13,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
+import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.Optional;
@@ -130,7 +130,8 @@ final class Catalog {
   }
 
   /** The catalog of placement, as far as it was applied here. */
-  PlacementCatalog placement() { return StateReads.placement(first.store())
+  PlacementCatalog placement() {
+    return StateReads.placement(first.store())
         .map(stored -> PlacementCatalog.decode(stored.version(), stored.content()))
         .map(this::withoutRetired)
         .orElse(PlacementCatalog.NONE);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.internal.runtime.Deadline;
-import java.util.concurrent.TimeUnit;
 import io.kvorum.api.UnavailableException;
-import java.util.Optional;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /*
  * Implementation notes. A group decides only transactions of its own keys, and gives no key away
@@ -42,10 +42,20 @@ final class Retirement {
       Optional<String> obstacle = obstacle(table);
       if (obstacle.isEmpty()) {
         RouteTable unused =
-            shards.catalog().change(now -> now.version() == table.version() ? now.noting(now.notes().retiring(group)) : now, deadline);
+            shards
+                .catalog()
+                .change(
+                    now ->
+                        now.version() == table.version()
+                            ? now.noting(now.notes().retiring(group))
+                            : now,
+                    deadline);
       } else if (deadline.remainingNanos() <= 2 * POLL_NANOS) {
         throw new UnavailableException(
-            "group " + group + " is not retired: " + obstacle.get()
+            "group "
+                + group
+                + " is not retired: "
+                + obstacle.get()
                 + "; if the group has lost its majority, recover or restore it first",
             null);
       } else {
@@ -67,7 +77,9 @@ final class Retirement {
           "group " + group + " still has a range of keys; move all its ranges to other groups");
     } else if (table.wanted().stream().anyMatch(wish -> table.nameOf(wish.to()).equals(group))) {
       throw new InvalidArgumentException(
-          "keys are moving to group " + group + "; to call that off, move them to the group that holds them");
+          "keys are moving to group "
+              + group
+              + "; to call that off, move them to the group that holds them");
     }
   }
 
@@ -79,7 +91,8 @@ final class Retirement {
     for (String other : table.routes().groups()) {
       Shard shard = shards.get(other);
       long unused = RangeMigration.settle(shard, deadline);
-      if (StateReads.prepared(shard.access().store(deadline)).stream().anyMatch(id -> id.high() == number)) {
+      if (StateReads.prepared(shard.access().store(deadline)).stream()
+          .anyMatch(id -> id.high() == number)) {
         return Optional.of("it decides a transaction that is still prepared in group " + other);
       }
     }

@@ -3,8 +3,6 @@ package io.kvorum.raft.internal.shard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.TreeSet;
-import java.util.Set;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreCorruptException;
@@ -19,7 +17,11 @@ import java.io.UncheckedIOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *                                                            one piece at most; the problem in UTF-8
  *              [ u32 splits bytes* ]                           from version 3 on; rising
  *              [ notes ]                                       in version 4
- *   notes   := u64 spreadAt  u32 retireds group*
+ *   notes   := u64 spreadAt  u32 retireds group*  u32 forks { group  u64 beginTs }
  *   group   := bytes                                           its name in UTF-8
  *   first   := bytes start  u32 group                          as held
  *   held    := bytes start  u32 group  u64 since               rising; the first at the empty key
@@ -124,10 +126,20 @@ final class RouteFormat {
     for (String group : new TreeSet<>(notes.retired())) {
       write(out, group.getBytes(UTF_8));
     }
+    out.writeInt(notes.forks().size());
+    for (String group : new TreeSet<>(notes.forks().keySet())) {
+      write(out, group.getBytes(UTF_8));
+      out.writeLong(notes.forkedAt(group));
+    }
   }
 
   private static GroupNotes notes(ByteBuffer in) {
-    return new GroupNotes(in.getLong(), Set.copyOf(many(in, next -> new String(present(next), UTF_8))));
+    long spreadAt = in.getLong();
+    Set<String> retired = Set.copyOf(many(in, next -> new String(present(next), UTF_8)));
+    Map<String, Long> forks = new HashMap<>();
+    many(in, next -> Map.entry(new String(present(next), UTF_8), next.getLong()))
+        .forEach(fork -> forks.put(fork.getKey(), fork.getValue()));
+    return new GroupNotes(spreadAt, retired, forks);
   }
 
   private static void write(DataOutputStream out, KeyRange range) throws IOException {

@@ -20,7 +20,8 @@ import java.util.function.IntToLongFunction;
 
 /**
  * One version of the catalog: which group holds which keys, which ones did before, and what is to
- * be moved. Groups are numbered in the order in which they came, and keep their ordinal when they are retired, so that the ids of writes name them for good. Immutable.
+ * be moved. Groups are numbered in the order in which they came, and keep their ordinal when they
+ * are retired, so that the ids of writes name them for good. Immutable.
  */
 final class RouteTable {
 
@@ -72,7 +73,7 @@ final class RouteTable {
   private final List<byte[]> splits;
   private final GroupNotes notes;
   private final List<String> active;
-private final Routes routes;
+  private final Routes routes;
   private final long lastChange;
 
   /**
@@ -528,7 +529,8 @@ private final Routes routes;
    * keys of that time. So the entry stays until the later ones refuse that time, too.
    */
   private boolean isNeeded(Former former, List<Former> all, Routes now, IntToLongFunction oldest) {
-    IntPredicate answers = group -> !isRetired(groups.get(group)) && oldest.applyAsLong(group) < former.until();
+    IntPredicate answers =
+        group -> !isRetired(groups.get(group)) && oldest.applyAsLong(group) < former.until();
     return answers.test(former.group())
         || now.parts(former.keys()).stream()
             .anyMatch(part -> answers.test(groups.indexOf(part.group())))

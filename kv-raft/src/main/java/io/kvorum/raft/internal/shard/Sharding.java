@@ -59,7 +59,7 @@ public final class Sharding {
   private final Scheduler scheduler;
   private final CallThreads threads;
   private final Duration timeout;
-private volatile Runnable hosting = () -> {};
+  private volatile Runnable hosting = () -> {};
 
   /**
    * @param first this node's replica of its first group, which holds the catalog
@@ -130,7 +130,7 @@ private volatile Runnable hosting = () -> {};
         firstRoutes.look();
         if (catalog.load().isPresent()) {
           hosting.run();
-shards.sweep();
+          shards.sweep();
           migrations.look();
         }
       } finally {
@@ -324,6 +324,11 @@ shards.sweep();
     Deadline deadline = Deadline.after(patience);
     first.writes().awaitLevel(Request.PLACEMENT_LEVEL, deadline);
     new Retirement(shards, group, deadline).run();
+  }
+
+  /** For groups that are recovered or restored alone. */
+  public GroupForks forks() {
+    return new GroupForks(catalog, first.state().store(), timeout);
   }
 
   /** Whether a group is retired, as far as this node knows. Asks no other node. */

@@ -187,7 +187,8 @@ final class Shards implements AutoCloseable {
 
   /** By its place among the groups; empty if there is none. */
   Optional<Shard> get(int ordinal) {
-    List<String> names = table().names(); return ordinal < 0 || ordinal >= names.size() || table().isRetired(names.get(ordinal))
+    List<String> names = table().names();
+    return ordinal < 0 || ordinal >= names.size() || table().isRetired(names.get(ordinal))
         ? Optional.empty()
         : Optional.of(get(names.get(ordinal)));
   }

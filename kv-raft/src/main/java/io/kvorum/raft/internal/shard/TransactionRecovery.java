@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
-import java.util.function.LongPredicate;
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.LogTime;
@@ -17,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 
 /**
  * Finishes the transactions over several groups whose node is gone, for the groups that this node
@@ -39,10 +39,13 @@ final class TransactionRecovery {
 
   private final LongFunction<Optional<GroupClient>> groups;
   private final LongPredicate isRetired;
-private final LockResolver lockResolver;
+  private final LockResolver lockResolver;
 
-  TransactionRecovery(LongFunction<Optional<GroupClient>> groups, LongPredicate isRetired, LockResolver lockResolver) {
-this.isRetired = isRetired;
+  TransactionRecovery(
+      LongFunction<Optional<GroupClient>> groups,
+      LongPredicate isRetired,
+      LockResolver lockResolver) {
+    this.isRetired = isRetired;
     this.groups = groups;
     this.lockResolver = lockResolver;
   }
@@ -84,7 +87,7 @@ this.isRetired = isRetired;
     List<CompletableFuture<Long>> told =
         end.participants().stream()
             .filter(number -> !isRetired.test(number)) // its part had ended before its keys left
-.map(this::replica)
+            .map(this::replica)
             .map(
                 participant ->
                     participant.isEmpty()
@@ -102,7 +105,8 @@ this.isRetired = isRetired;
 
   /* One that its coordinator has never heard of is aborted there first, so that it never will be more. */
   private void settleOld(GroupClient group, TransactionId id, long ageMillis, Set<Long> silent) {
-    if (isRetired.test(id.high())) { // prepared by old routes, after all that it has decided had ended
+    if (isRetired.test(
+        id.high())) { // prepared by old routes, after all that it has decided had ended
       CompletableFuture<Long> unused = LockResolver.tell(group, id, false, Deadline.after(TIMEOUT));
       return;
     }

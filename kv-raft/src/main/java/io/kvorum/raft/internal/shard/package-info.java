@@ -38,7 +38,8 @@
  * Then it is a group like the others, and its clients change over, see {@link
  * io.kvorum.raft.internal.shard.SpreadingRouter}.
  *
- * <p><b>A group without keys</b> can be retired, see {@link io.kvorum.raft.internal.shard.Retirement}.
+ * <p><b>A group without keys</b> can be retired, see {@link
+ * io.kvorum.raft.internal.shard.Retirement}.
  *
  * <p><b>Moves that fail.</b> An attempt may end anywhere, also with the node that makes it. It
  * stays in the catalog until somebody knows how it has ended, see {@link

@@ -70,22 +70,32 @@ public final class RunningRoutes {
 
   /** See {@link io.kvorum.raft.KvGroups#FIRST}. */
   public void spread() {
-    take("", GroupStepProto.newBuilder().setSpread(true));
+    Object unused = take("", GroupStepProto.newBuilder().setSpread(true));
   }
 
   /** See {@link io.kvorum.raft.KvCluster#createGroup}. */
   public void create(String group) {
-    take(group, GroupStepProto.newBuilder().setCreate(true));
+    Object unused = take(group, GroupStepProto.newBuilder().setCreate(true));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#retire}. */
   public void retire(String group) {
-    take(group, GroupStepProto.newBuilder().setRetire(true));
+    Object unused = take(group, GroupStepProto.newBuilder().setRetire(true));
   }
 
-  private void take(String group, GroupStepProto.Builder step) {
+  /** See {@link io.kvorum.raft.KvGroups#restore}; returns the timestamp of the last commit. */
+  public long restore(String group, String backup) {
+    return take(group, GroupStepProto.newBuilder().setRestore(backup)).getTimestamp();
+  }
+
+  /** See {@link io.kvorum.raft.KvGroups#join}; waits until the new replica follows a leader. */
+  public void join(String group) {
+    Object unused = take(group, GroupStepProto.newBuilder().setJoin(true));
+  }
+
+  private ResultProto take(String group, GroupStepProto.Builder step) {
     step.setGroup(group).setTimeoutMillis(timeout.toMillis());
-    Object unused = ask(CallEffect.CHANGES, CallProto.newBuilder().setGroupStep(step));
+    return ask(CallEffect.CHANGES, CallProto.newBuilder().setGroupStep(step));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#split}. */

@@ -138,10 +138,15 @@ final class RouteTableTest {
 
     assertThat(table.groups()).containsExactly("b", "c");
     assertThat(table.ordinalOf("c")).isEqualTo(2);
-    assertThat(table.parts(range(0, 1), 60)).extracting(RouteTable.Part::group).containsExactly("b");
-    assertThatThrownBy(() -> table.parts(range(0, 1), 40)).isInstanceOf(ReadTimestampCompactedException.class);
-    assertThatThrownBy(() -> table.writersAfter(range(0, 1), 40)).isInstanceOf(ReadTimestampCompactedException.class);
-    assertThatThrownBy(() -> table.noting(table.notes().retiring("b"))).hasMessageContaining("a retired group holds keys");
+    assertThat(table.parts(range(0, 1), 60))
+        .extracting(RouteTable.Part::group)
+        .containsExactly("b");
+    assertThatThrownBy(() -> table.parts(range(0, 1), 40))
+        .isInstanceOf(ReadTimestampCompactedException.class);
+    assertThatThrownBy(() -> table.writersAfter(range(0, 1), 40))
+        .isInstanceOf(ReadTimestampCompactedException.class);
+    assertThatThrownBy(() -> table.noting(table.notes().retiring("b")))
+        .hasMessageContaining("a retired group holds keys");
   }
 
   @Test
