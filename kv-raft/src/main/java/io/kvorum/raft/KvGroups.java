@@ -727,8 +727,12 @@ public final class KvGroups {
       throw new InvalidArgumentException(
           "the first group begins with all keys: call route(Routes.all(FIRST)), and then move keys");
     }
-    routes.groups().stream().filter(name -> !sharding.isRetired(name)).forEach(this::find);
-    placement.checkUnique(routes.groups());
+    List<String> further =
+        routes.groups().stream()
+            .filter(name -> !name.equals(FIRST) && !sharding.isRetired(name))
+            .toList();
+    further.forEach(this::find);
+    placement.checkUnique(further);
     sharding.define(routes);
   }
 
@@ -751,7 +755,7 @@ public final class KvGroups {
     ArgumentChecks.range(keys);
     find(group);
     Deadline.checkTimeout(timeout, "timeout");
-    placement.checkUnique(List.of(group));
+    placement.checkUnique(group.equals(FIRST) ? List.of() : List.of(group));
     sharding.move(keys, group, timeout);
   }
 

@@ -14,7 +14,6 @@ import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.raft.internal.blob.LocalBlobs;
 import java.io.BufferedInputStream;
 import java.io.IOException;

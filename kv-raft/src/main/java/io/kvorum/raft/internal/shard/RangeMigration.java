@@ -148,6 +148,7 @@ final class RangeMigration {
       }
       settle(to);
       if (isTaken()) {
+        step(from, Step.RECEIVE, 0); // from now on it refuses each late step of an earlier attempt
         return OptionalLong.of(takenAt());
       }
       step(to, Step.RECEIVE, after);

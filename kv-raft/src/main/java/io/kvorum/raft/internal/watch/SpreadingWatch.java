@@ -65,16 +65,25 @@ public record SpreadingWatch(
    * @param whenReached how its subscription waits for that one
    */
   Reader reader(CommitReader alone, LongFunction<CompletableFuture<Long>> whenReached) {
-    return new Reader(alone, whenReached);
+    return new Reader(this, alone, whenReached);
   }
 
   /** Looks for the routes after each read, and drops what it has read if they are there. */
-  final class Reader implements CommitReader {
+  static final class Reader implements CommitReader { // it must not keep the subscriber
+    private final KeyRange range;
+    private final boolean tellsProgress;
+    private final Routes routes;
     private final CommitReader alone;
     private final LongFunction<CompletableFuture<Long>> whenAloneReached;
     private @Nullable MergedReader merged;
 
-    private Reader(CommitReader alone, LongFunction<CompletableFuture<Long>> whenAloneReached) {
+    private Reader(
+        SpreadingWatch watch,
+        CommitReader alone,
+        LongFunction<CompletableFuture<Long>> whenAloneReached) {
+      this.range = watch.range();
+      this.tellsProgress = watch.tellsProgress();
+      this.routes = watch.routes();
       this.alone = alone;
       this.whenAloneReached = whenAloneReached;
     }
