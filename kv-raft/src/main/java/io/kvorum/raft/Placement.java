@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.shard.Sharding;
 import java.util.Collection;
 import java.util.HashMap;
@@ -172,9 +173,11 @@ final class Placement implements FurtherGroups {
                 .filter(node -> !node.equals(host.id()))
                 .map(
                     node ->
-                        links
-                            .ask(node, new PeerRequest.AskCondition())
-                            .orTimeout(answerMillis, TimeUnit.MILLISECONDS)
+                        Ticker.SYSTEM
+                            .orTimeout(
+                                links.ask(node, new PeerRequest.AskCondition()),
+                                answerMillis,
+                                TimeUnit.MILLISECONDS)
                             .thenAccept(answer -> answers.put(node, answer)))
                 .toArray(CompletableFuture<?>[]::new))
         .handle((nothing, silence) -> Map.copyOf(answers));

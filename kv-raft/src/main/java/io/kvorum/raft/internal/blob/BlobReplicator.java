@@ -86,7 +86,7 @@ public final class BlobReplicator {
         if (deadline.remainingNanos() <= PAUSE_NANOS) {
           throw e;
         }
-        Waiting.pause(PAUSE_NANOS, "while the voters fetched a value");
+        Waiting.pause(deadline.ticker(), PAUSE_NANOS, "while the voters fetched a value");
       }
     }
   }
@@ -160,7 +160,9 @@ public final class BlobReplicator {
       }
       if (!counts(held)) {
         CompletableFuture<Boolean> end =
-            sent.completeOnTimeout(false, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+            deadline
+                .ticker()
+                .completeOnTimeout(sent, false, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
         boolean unused = Waiting.until(deadline, end, UnavailableException::new);
       }
       if (counts(held)) {
@@ -173,7 +175,7 @@ public final class BlobReplicator {
                 + failures,
             null);
       }
-      Waiting.pause(PAUSE_NANOS, "while a part of a value was stored");
+      Waiting.pause(deadline.ticker(), PAUSE_NANOS, "while a part of a value was stored");
     }
   }
 

@@ -144,8 +144,12 @@ public final class BlobSource {
       long shareMillis = deadline.remainingMillis() / (asked.size() - failures.size());
       try {
         PeerAnswer answer =
-            ask.apply(member, new PeerRequest.FetchBlob(blob))
-                .orTimeout(Math.max(1, Math.min(shareMillis, ANSWER_MILLIS)), TimeUnit.MILLISECONDS)
+            deadline
+                .ticker()
+                .orTimeout(
+                    ask.apply(member, new PeerRequest.FetchBlob(blob)),
+                    Math.max(1, Math.min(shareMillis, ANSWER_MILLIS)),
+                    TimeUnit.MILLISECONDS)
                 .join();
         if (!(answer instanceof PeerAnswer.BlobIs found)) {
           failures.put(member, answer.toString());

@@ -5,6 +5,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.replica.WriteBarrier;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -77,7 +78,8 @@ public final class BarrierCalls {
   }
 
   private CompletableFuture<PeerAnswer> ask(String leader, PeerRequest request) {
-    return peers.apply(leader, request).orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+    return Ticker.SYSTEM.orTimeout(
+        peers.apply(leader, request), ANSWER_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private static UnavailableException refused(String leader, PeerAnswer answer) {

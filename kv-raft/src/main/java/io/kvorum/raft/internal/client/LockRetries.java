@@ -82,7 +82,9 @@ public final class LockRetries {
     current = null;
     if (retries == 0) {
       CompletableFuture<Commit> unused =
-          result.orTimeout(deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS);
+          scheduler
+              .ticker()
+              .orTimeout(result, deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS);
     }
     counts.conflict();
     boolean isSent = scheduler.retry(BACKOFF, retries++, deadline, this::again);

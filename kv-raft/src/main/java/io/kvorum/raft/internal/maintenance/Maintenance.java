@@ -139,9 +139,11 @@ public final class Maintenance implements AutoCloseable {
   /* Whether it was carried out, the store will tell at the next look. */
   private void propose(Request request) {
     proposal =
-        server
-            .propose(new MaintenanceCommand(Commands.of(request)))
-            .orTimeout(PROPOSAL_SECONDS, TimeUnit.SECONDS)
+        Ticker.SYSTEM
+            .orTimeout(
+                server.propose(new MaintenanceCommand(Commands.of(request))),
+                PROPOSAL_SECONDS,
+                TimeUnit.SECONDS)
             .handle(
                 (reply, error) -> {
                   if (error != null || !reply.isSuccess()) {

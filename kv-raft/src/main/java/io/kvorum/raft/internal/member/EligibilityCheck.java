@@ -203,15 +203,18 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private CompletableFuture<Standing> ask(String peer, PeerRequest greeting) {
     long now = Ticker.SYSTEM.nanos();
-    return others
-        .ask(peer, greeting)
-        .thenCompose(
-            answer ->
-                answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID
-                    ? others.ask(peer, new PeerRequest.TermProbe(self)) // one of version 0.1
-                    : CompletableFuture.completedFuture(answer))
-        .thenApply(answer -> standing(peer, answer, now))
-        .orTimeout(others.answerMillis(), TimeUnit.MILLISECONDS);
+    return Ticker.SYSTEM.orTimeout(
+        others
+            .ask(peer, greeting)
+            .thenCompose(
+                answer ->
+                    answer instanceof PeerAnswer.Refused refused
+                            && refused.refusal() == Refusal.INVALID
+                        ? others.ask(peer, new PeerRequest.TermProbe(self)) // one of version 0.1
+                        : CompletableFuture.completedFuture(answer))
+            .thenApply(answer -> standing(peer, answer, now)),
+        others.answerMillis(),
+        TimeUnit.MILLISECONDS);
   }
 
   private Standing standing(String peer, PeerAnswer answer, long askedNanos) {

@@ -37,12 +37,13 @@ public final class KnownMembers {
   private final BooleanSupplier leads;
   private final BooleanSupplier isAdmitted;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
+  private final Ticker ticker;
 
   /* Until it is admitted a replica may read the log from its beginning, with members long gone. */
   private final Map<String, String> sinceStart;
   private final Map<String, String> heard = new ConcurrentHashMap<>();
   private final AtomicBoolean asking = new AtomicBoolean();
-  private volatile long askedNanos = Ticker.SYSTEM.nanos() - PAUSE_NANOS;
+  private volatile long askedNanos;
 
   /**
    * @param group id of the Raft group
@@ -56,12 +57,15 @@ public final class KnownMembers {
       Supplier<? extends Map<String, String>> logged,
       BooleanSupplier leads,
       BooleanSupplier isAdmitted,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
+      Ticker ticker) {
     this.group = group;
     this.logged = logged;
     this.leads = leads;
     this.isAdmitted = isAdmitted;
     this.links = links;
+    this.ticker = ticker;
+    this.askedNanos = ticker.nanos() - PAUSE_NANOS;
     this.sinceStart = new ConcurrentHashMap<>(logged.get());
   }
 
@@ -89,11 +93,11 @@ public final class KnownMembers {
   /** Asks for members that the log lacks, once a second at most. Does not wait. */
   void askOthers() {
     if (leads.getAsBoolean()
-        || Ticker.SYSTEM.nanos() - askedNanos < PAUSE_NANOS
+        || ticker.nanos() - askedNanos < PAUSE_NANOS
         || asking.getAndSet(true)) {
       return;
     }
-    askedNanos = Ticker.SYSTEM.nanos();
+    askedNanos = ticker.nanos();
     Set<String> asked = Set.copyOf(own().keySet());
     List<PeerAnswer.Members> answers = new CopyOnWriteArrayList<>();
     CompletableFuture<?>[] round =
@@ -108,9 +112,9 @@ public final class KnownMembers {
   }
 
   private CompletableFuture<Void> ask(String member, List<PeerAnswer.Members> answers) {
-    return links
-        .apply(member, new PeerRequest.AskMembers())
-        .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+    return ticker
+        .orTimeout(
+            links.apply(member, new PeerRequest.AskMembers()), ANSWER_SECONDS, TimeUnit.SECONDS)
         .thenAccept(
             answer -> {
               if (answer instanceof PeerAnswer.Members told && told.group().equals(group)) {

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.member;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -73,8 +74,11 @@ final class OtherMembers {
             some.stream()
                 .map(
                     member ->
-                        ask(member, new PeerRequest.AskMembers())
-                            .orTimeout(answerMillis, TimeUnit.MILLISECONDS)
+                        Ticker.SYSTEM
+                            .orTimeout(
+                                ask(member, new PeerRequest.AskMembers()),
+                                answerMillis,
+                                TimeUnit.MILLISECONDS)
                             .handle((answer, e) -> told.put(member, toldBy(answer))))
                 .toArray(CompletableFuture<?>[]::new))
         .join();

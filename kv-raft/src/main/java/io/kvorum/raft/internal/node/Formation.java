@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -199,14 +200,16 @@ final class Formation {
   }
 
   private static CompletableFuture<PeerAnswer> ask(PeerLinks links, String address) {
-    return links
-        .ask(address, new PeerRequest.AskMembers())
-        .thenCompose(
-            answer ->
-                answer instanceof PeerAnswer.Refused
-                    ? links.ask(address, new PeerRequest.AskCondition())
-                    : CompletableFuture.completedFuture(answer))
-        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+    return Ticker.SYSTEM.orTimeout(
+        links
+            .ask(address, new PeerRequest.AskMembers())
+            .thenCompose(
+                answer ->
+                    answer instanceof PeerAnswer.Refused
+                        ? links.ask(address, new PeerRequest.AskCondition())
+                        : CompletableFuture.completedFuture(answer)),
+        ANSWER_MILLIS,
+        TimeUnit.MILLISECONDS);
   }
 
   private void called(String by, List<String> addresses) {

@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -142,9 +143,9 @@ public final class Joining {
 
   private static PeerAnswer askMembers(NodeSettings settings, String address, long millis) {
     try (PeerLinks links = link(settings, address)) {
-      return links
-          .ask(address, new PeerRequest.AskMembers())
-          .orTimeout(millis, TimeUnit.MILLISECONDS)
+      return Ticker.SYSTEM
+          .orTimeout(
+              links.ask(address, new PeerRequest.AskMembers()), millis, TimeUnit.MILLISECONDS)
           .join();
     }
   }

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.member.PeerIncarnations;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.util.List;
@@ -94,7 +95,9 @@ public final class LoneStart {
   }
 
   private List<String> await(long millis) {
-    return members.copy().completeOnTimeout(List.of(), millis, TimeUnit.MILLISECONDS).join();
+    return Ticker.SYSTEM
+        .completeOnTimeout(members.copy(), List.of(), millis, TimeUnit.MILLISECONDS)
+        .join();
   }
 
   private void called(String by, List<String> addresses) {

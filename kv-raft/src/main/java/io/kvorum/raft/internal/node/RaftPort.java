@@ -23,6 +23,7 @@ import io.kvorum.raft.internal.ratis.Roster;
 import io.kvorum.raft.internal.rpc.Keepalive;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.rpc.RpcServer;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.Transport;
@@ -199,7 +200,12 @@ public final class RaftPort {
     Roster roster = new Roster(server, members, followers, links);
     KnownMembers known =
         new KnownMembers(
-            server.group(), members::known, server::isElected, eligibility::isComplete, links::ask);
+            server.group(),
+            members::known,
+            server::isElected,
+            eligibility::isComplete,
+            links::ask,
+            Ticker.SYSTEM);
     return new GroupSeat(this, server, members, links, roster, eligibility, new Identities(known));
   }
 

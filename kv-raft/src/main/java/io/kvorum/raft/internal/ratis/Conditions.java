@@ -5,6 +5,7 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -52,8 +53,8 @@ public final class Conditions {
    */
   public static CompletableFuture<Optional<String>> trouble(
       CompletableFuture<PeerAnswer> asked, String... facts) {
-    return asked
-        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+    return Ticker.SYSTEM
+        .orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS)
         .handle(
             (answer, error) -> {
               if (answer instanceof PeerAnswer.Condition condition) {

@@ -150,8 +150,9 @@ public final class GroupLevel {
 
   /* 0: it does not answer. */
   private CompletableFuture<Integer> levelOf(String peer) {
-    return ask.apply(peer, new PeerRequest.Clock())
-        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+    return scheduler
+        .ticker()
+        .orTimeout(ask.apply(peer, new PeerRequest.Clock()), ANSWER_MILLIS, TimeUnit.MILLISECONDS)
         .thenApply(GroupLevel::level)
         .exceptionally(e -> 0);
   }

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.ratis;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -142,9 +143,12 @@ public final class Heartbeats implements AutoCloseable {
     List<CompletableFuture<ByteString>> replies = new ArrayList<>();
     for (ByteString beat : request.beats()) {
       replies.add(
-          reply(beat, sender)
-              .thenApply(AppendEntriesReplyProto::toByteString)
-              .completeOnTimeout(ByteString.EMPTY, periodMillis, TimeUnit.MILLISECONDS)
+          Ticker.SYSTEM
+              .completeOnTimeout(
+                  reply(beat, sender).thenApply(AppendEntriesReplyProto::toByteString),
+                  ByteString.EMPTY,
+                  periodMillis,
+                  TimeUnit.MILLISECONDS)
               .exceptionally(e -> ByteString.EMPTY));
     }
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))

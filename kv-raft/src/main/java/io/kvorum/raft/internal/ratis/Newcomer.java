@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.UUID;
@@ -38,8 +39,9 @@ public record Newcomer(String id, String address) {
   public CompletableFuture<Void> check(
       PeerLinks links, UUID group, int level, SortedMap<String, String> members) {
     PeerLinks link = links.beyond(address);
-    return link.ask(address, new PeerRequest.AskMembers())
-        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+    return Ticker.SYSTEM
+        .orTimeout(
+            link.ask(address, new PeerRequest.AskMembers()), ANSWER_MILLIS, TimeUnit.MILLISECONDS)
         .handle(
             (answer, error) -> {
               judge(group, level, members, answer, error);

@@ -6,6 +6,7 @@ import io.kvorum.api.GroupMember.Role;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -39,9 +40,11 @@ public final class Roster {
     if (leader.equals(server.self())) {
       return CompletableFuture.completedFuture(seen());
     }
-    return links
-        .ask(leader, new PeerRequest.AskMembers())
-        .orTimeout(server.electionMaxMillis(), TimeUnit.MILLISECONDS)
+    return Ticker.SYSTEM
+        .orTimeout(
+            links.ask(leader, new PeerRequest.AskMembers()),
+            server.electionMaxMillis(),
+            TimeUnit.MILLISECONDS)
         .handle((answer, e) -> answer instanceof PeerAnswer.Members told ? told.members() : seen());
   }
 

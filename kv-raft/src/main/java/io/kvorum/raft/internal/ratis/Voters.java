@@ -5,7 +5,7 @@ import java.util.Set;
 
 /**
  * Who must agree: a majority of the current voters, and of the previous ones while the group
- * changes its members.
+ * changes its members (joint consensus).
  *
  * @param previous empty while the group does not change
  */

@@ -162,8 +162,12 @@ public final class ReadIndexes {
     // The leader gets a little less time, so that its own verdict still arrives here in time.
     PeerRequest.ReadIndex question =
         new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, ownTerm.get());
-    return ask(request -> peers.ask(leader, request), question)
-        .orTimeout(millis, TimeUnit.MILLISECONDS) // the leader may have fallen silent
+    return scheduler
+        .ticker()
+        .orTimeout(
+            ask(request -> peers.ask(leader, request), question),
+            millis,
+            TimeUnit.MILLISECONDS) // the leader may have fallen silent
         .handle((answer, error) -> indexOf(leader, answer, error));
   }
 

@@ -133,9 +133,12 @@ final class Failover {
   CompletableFuture<ResultProto> askOne(String member, CallProto.Builder call, Deadline deadline) {
     return CallEffect.READS.result(
         member,
-        links
-            .apply(member, new PeerRequest.Call(call.build()))
-            .orTimeout(share(deadline), TimeUnit.MILLISECONDS));
+        scheduler
+            .ticker()
+            .orTimeout(
+                links.apply(member, new PeerRequest.Call(call.build())),
+                share(deadline),
+                TimeUnit.MILLISECONDS));
   }
 
   /* Half of the time that is left, so that another member can be asked, too. */

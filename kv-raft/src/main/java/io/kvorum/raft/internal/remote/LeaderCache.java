@@ -5,6 +5,7 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +25,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Knows which nodes have a group, and which of them leads. Thread-safe; never blocks. */
-final class LeaderCache {
+public final class LeaderCache {
+
+  /** The trouble of a node that has not answered in time. */
+  public static final String NO_ANSWER = "no answer";
 
   private static final long ANSWER_MILLIS = 2_000;
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -39,12 +43,23 @@ final class LeaderCache {
   private record Known(
       SortedMap<String, String> members, Set<String> voters, @Nullable String leader) {}
 
-  private final UUID group;
+  /** The members as a node has told them, and the name or address by which it was asked. */
+  public record Told(String node, PeerAnswer.Members view) {
+
+    /** Whether that node leads. */
+    public boolean isOfLeader() {
+      GroupMember self = view.members().get(view.self());
+      return self != null && self.leads();
+    }
+  }
+
+  private final @Nullable UUID group;
   private final Function<String, CompletableFuture<PeerAnswer>> askMembers;
   private final Supplier<Set<String>> nodes;
   private final @Nullable String contact;
   private final Ticker ticker;
-  private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
+  private final Map<String, CompletableFuture<Optional<Told>>> unanswered =
+      new ConcurrentHashMap<>();
   private final SortedMap<String, String> troubles = new ConcurrentSkipListMap<>();
   private final AtomicLong polledNanos;
   private final AtomicInteger next = new AtomicInteger();
@@ -54,13 +69,13 @@ final class LeaderCache {
   /**
    * Knows nothing yet.
    *
-   * @param group the id of the Raft group; answers for another one do not count
+   * @param group the id of the Raft group; answers for another one do not count. Null: any
    * @param askMembers asks a node for the members of the group
    * @param nodes all that may have a replica
    * @param contact stands in for the leader, unless it has failed later than that one; may be null
    */
-  LeaderCache(
-      UUID group,
+  public LeaderCache(
+      @Nullable UUID group,
       Function<String, CompletableFuture<PeerAnswer>> askMembers,
       Supplier<Set<String>> nodes,
       @Nullable String contact,
@@ -85,7 +100,7 @@ final class LeaderCache {
   }
 
   /** The nodes whose last answer was missing or of no use, each with the reason. */
-  SortedMap<String, String> troubles() {
+  public SortedMap<String, String> troubles() {
     return new TreeMap<>(troubles);
   }
 
@@ -99,7 +114,7 @@ final class LeaderCache {
   }
 
   /** The address of each member, by name; asks nobody. */
-  Map<String, String> addresses() {
+  public Map<String, String> addresses() {
     return known.members();
   }
 
@@ -109,7 +124,7 @@ final class LeaderCache {
     long last = polledNanos.get();
     if (now - last >= (known.leader() == null ? LEADERLESS_NANOS : FRESH_NANOS)
         && polledNanos.compareAndSet(last, now)) {
-      poll();
+      var unused = poll();
     }
   }
 
@@ -148,31 +163,73 @@ final class LeaderCache {
     }
   }
 
-  /* A node has one question at a time, so a silent one holds up no other. */
-  private void poll() {
-    Set<String> all = nodes.get();
-    troubles.keySet().retainAll(all);
-    for (String node : all) {
-      if (unanswered.add(node)) {
-        CompletableFuture<Boolean> unused =
-            CompletableFuture.completedFuture(node)
-                .thenCompose(askMembers)
-                .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-                .handle(
-                    (answer, error) -> {
-                      answered(node, answer, error);
-                      return unanswered.remove(node);
-                    });
-      }
+  /**
+   * Asks all nodes now. Completes with the first of them, in their order, that tells the members.
+   */
+  public CompletableFuture<Optional<Told>> askFirst() {
+    CompletableFuture<Optional<Told>> first = CompletableFuture.completedFuture(Optional.empty());
+    for (CompletableFuture<Optional<Told>> answer : poll()) {
+      first =
+          first.thenCompose(
+              told -> told.isPresent() ? CompletableFuture.completedFuture(told) : answer);
     }
+    return first;
   }
 
-  private void answered(String node, @Nullable PeerAnswer answer, @Nullable Throwable error) {
-    if (answer instanceof PeerAnswer.Members told && told.group().equals(group)) {
+  /** Asks the members that a node has named. Completes with the leader; empty if none leads. */
+  public CompletableFuture<Optional<Told>> askLeader(PeerAnswer.Members named) {
+    CompletableFuture<Optional<Told>> leader = new CompletableFuture<>();
+    List<CompletableFuture<Boolean>> answers = new ArrayList<>();
+    for (GroupMember member : named.members().values()) {
+      answers.add(
+          ask(member.address())
+              .thenApply(told -> told.filter(one -> one.view().group().equals(named.group())))
+              .thenApply(
+                  told -> told.filter(Told::isOfLeader).isPresent() && leader.complete(told)));
+    }
+    CompletableFuture<Boolean> unused =
+        CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+            .thenApply(all -> leader.complete(Optional.empty()));
+    return leader;
+  }
+
+  private List<CompletableFuture<Optional<Told>>> poll() {
+    Set<String> all = nodes.get();
+    troubles.keySet().retainAll(all);
+    return all.stream().map(this::ask).toList();
+  }
+
+  /* A node has one question at a time, so a silent one holds up no other. Bounded; never fails. */
+  private CompletableFuture<Optional<Told>> ask(String node) {
+    CompletableFuture<Optional<Told>> end = new CompletableFuture<>();
+    CompletableFuture<Optional<Told>> earlier = unanswered.putIfAbsent(node, end);
+    if (earlier != null) {
+      return earlier;
+    }
+    CompletableFuture<PeerAnswer> asked =
+        CompletableFuture.completedFuture(node).thenCompose(askMembers);
+    CompletableFuture<Boolean> unused =
+        ticker
+            .orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+            .handle(
+                (answer, error) -> {
+                  Optional<Told> told = answered(node, answer, error);
+                  unanswered.remove(node);
+                  return end.complete(told);
+                });
+    return end;
+  }
+
+  private Optional<Told> answered(
+      String node, @Nullable PeerAnswer answer, @Nullable Throwable error) {
+    if (answer instanceof PeerAnswer.Members view
+        && (group == null || view.group().equals(group))) {
+      Told told = new Told(node, view);
       troubles.remove(node);
-      learn(told);
+      learn(view, told.isOfLeader());
+      return Optional.of(told);
     } else if (error != null && CompletionCause.of(error) instanceof TimeoutException) {
-      troubles.put(node, "no answer"); // a leader may be that busy
+      troubles.put(node, NO_ANSWER); // a leader may be that busy
     } else {
       String why =
           error != null
@@ -183,14 +240,14 @@ final class LeaderCache {
       troubles.put(node, why);
       depose(node);
     }
+    return Optional.empty();
   }
 
   /* The leader's word counts. Another member may be behind: it only shows where to look for one. */
-  private synchronized void learn(PeerAnswer.Members told) {
+  private synchronized void learn(PeerAnswer.Members told, boolean leads) {
     SortedMap<String, String> members = new TreeMap<>();
     told.members().forEach((id, member) -> members.put(id, member.address()));
-    GroupMember self = told.members().get(told.self());
-    if (self != null && self.leads()) {
+    if (leads) {
       known = new Known(members, Set.copyOf(told.addresses().keySet()), told.self());
     } else if (known.leader() == null || told.self().equals(known.leader())) {
       SortedMap<String, String> all = new TreeMap<>(known.members());

@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.Set;
@@ -94,9 +95,10 @@ final class Joiner {
     }
     long millis = Math.max(1, deadline.remainingMillis());
     CompletableFuture<PeerAnswer> answer =
-        links
-            .ask(peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner))
-            .orTimeout(millis, TimeUnit.MILLISECONDS);
+        Ticker.SYSTEM.orTimeout(
+            links.ask(peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner)),
+            millis,
+            TimeUnit.MILLISECONDS);
     while (!answer.isDone()) {
       if (committedBefore >= 0 && server.commitIndex() >= committedBefore) {
         holdsAll.accept(server.term());
@@ -126,7 +128,7 @@ final class Joiner {
   private PeerAnswer ask(String peer, PeerRequest question) {
     return Waiting.until(
         Deadline.after(Duration.ofMillis(QUESTION_MILLIS)),
-        links.ask(peer, question).orTimeout(QUESTION_MILLIS, TimeUnit.MILLISECONDS),
+        Ticker.SYSTEM.orTimeout(links.ask(peer, question), QUESTION_MILLIS, TimeUnit.MILLISECONDS),
         UnavailableException::new);
   }
 }

@@ -99,9 +99,11 @@ public final class Leadership {
     }
     try {
       PeerAnswer unused =
-          links
-              .ask(peer, new PeerRequest.TermProbe(server.self()))
-              .orTimeout(electionNanos(), TimeUnit.NANOSECONDS)
+          Ticker.SYSTEM
+              .orTimeout(
+                  links.ask(peer, new PeerRequest.TermProbe(server.self())),
+                  electionNanos(),
+                  TimeUnit.NANOSECONDS)
               .join();
       return Optional.empty();
     } catch (CompletionException e) {
@@ -163,8 +165,11 @@ public final class Leadership {
                     }
                   }));
     }
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-        .orTimeout(Math.min(millis, server.electionMaxMillis()), TimeUnit.MILLISECONDS)
+    return Ticker.SYSTEM
+        .orTimeout(
+            CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new)),
+            Math.min(millis, server.electionMaxMillis()),
+            TimeUnit.MILLISECONDS)
         .handle((nothing, missing) -> Map.copyOf(told));
   }
 
@@ -197,9 +202,8 @@ public final class Leadership {
     }
     reads.handingOver();
     long millis = Math.max(1, deadline.atMost(server.electionMaxMillis()).remainingMillis());
-    return server
-        .transferLeadership(to, millis)
-        .orTimeout(2 * millis, TimeUnit.MILLISECONDS)
+    return Ticker.SYSTEM
+        .orTimeout(server.transferLeadership(to, millis), 2 * millis, TimeUnit.MILLISECONDS)
         .thenAccept(Leadership::check);
   }
 
@@ -224,9 +228,12 @@ public final class Leadership {
       PeerAnswer answer =
           Waiting.until(
               deadline,
-              links
-                  .ask(leader, new PeerRequest.Transfer(to, deadline.remainingMillis()))
-                  .orTimeout(Math.max(1, deadline.remainingMillis()), TimeUnit.MILLISECONDS),
+              deadline
+                  .ticker()
+                  .orTimeout(
+                      links.ask(leader, new PeerRequest.Transfer(to, deadline.remainingMillis())),
+                      Math.max(1, deadline.remainingMillis()),
+                      TimeUnit.MILLISECONDS),
               UnavailableException::new);
       return leader + ": " + answer;
     } catch (KvException | CompletionException e) {

@@ -195,10 +195,14 @@ public final class Membership {
               "address " + add.address() + " is that of another member of " + others));
     }
     Newcomer learner = new Newcomer(add.id(), add.address());
-    return learner
-        .check(links, members.group(), level.getAsInt(), others)
-        .thenCompose(nothing -> takeIn(learner, from, asLearner))
-        .orTimeout(add.timeoutMillis(), TimeUnit.MILLISECONDS)
+    return scheduler
+        .ticker()
+        .orTimeout(
+            learner
+                .check(links, members.group(), level.getAsInt(), others)
+                .thenCompose(nothing -> takeIn(learner, from, asLearner)),
+            add.timeoutMillis(),
+            TimeUnit.MILLISECONDS)
         .exceptionally(error -> late(add.id(), error));
   }
 
@@ -288,16 +292,23 @@ public final class Membership {
               + " can be reached");
     }
     // The time bounds the checks themselves: a removal must not begin long after its refusal.
-    return holdParts(to.keySet())
-        .thenCompose(nothing -> haveCaughtUp(left, to.keySet()))
-        .orTimeout(remove.timeoutMillis(), TimeUnit.MILLISECONDS)
-        .thenCompose(nothing -> before.apply(remove))
-        .thenCompose(
-            nothing ->
-                remove.id().equals(server.self())
-                    ? handOver()
-                    : members.change(from, to).handle(this::settled))
-        .orTimeout(remove.timeoutMillis(), TimeUnit.MILLISECONDS)
+    return scheduler
+        .ticker()
+        .orTimeout(
+            scheduler
+                .ticker()
+                .orTimeout(
+                    holdParts(to.keySet()).thenCompose(nothing -> haveCaughtUp(left, to.keySet())),
+                    remove.timeoutMillis(),
+                    TimeUnit.MILLISECONDS)
+                .thenCompose(nothing -> before.apply(remove))
+                .thenCompose(
+                    nothing ->
+                        remove.id().equals(server.self())
+                            ? handOver()
+                            : members.change(from, to).handle(this::settled)),
+            remove.timeoutMillis(),
+            TimeUnit.MILLISECONDS)
         .exceptionallyCompose(
             error ->
                 CompletionCause.of(error) instanceof TimeoutException

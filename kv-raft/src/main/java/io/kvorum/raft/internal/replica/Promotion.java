@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.ratis.Roster;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -50,8 +51,11 @@ record Promotion(
       return;
     }
     CompletableFuture<PeerAnswer> unused =
-        link.ask(learner.address(), new PeerRequest.HoldsBlobs(index, 0))
-            .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+        Ticker.SYSTEM
+            .orTimeout(
+                link.ask(learner.address(), new PeerRequest.HoldsBlobs(index, 0)),
+                ANSWER_MILLIS,
+                TimeUnit.MILLISECONDS)
             .whenComplete(
                 (answer, error) -> {
                   if (!(answer instanceof PeerAnswer.Done)) {

@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -116,6 +117,7 @@ final class Standby {
   }
 
   private CompletableFuture<PeerAnswer> ask(String address, PeerRequest request, long millis) {
-    return seat.links().ask(address, request).orTimeout(millis, TimeUnit.MILLISECONDS);
+    return Ticker.SYSTEM.orTimeout(
+        seat.links().ask(address, request), millis, TimeUnit.MILLISECONDS);
   }
 }

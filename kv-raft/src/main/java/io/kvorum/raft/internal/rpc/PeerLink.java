@@ -64,6 +64,7 @@ final class PeerLink {
   private final long timeoutMillis;
   private final PeerRequest probe;
   private final long silenceMillis;
+  private final Ticker ticker;
   private final Object lock = new Object();
 
   // guarded by lock
@@ -86,7 +87,8 @@ final class PeerLink {
       int longestMessage,
       long timeoutMillis,
       PeerRequest probe,
-      long silenceMillis) {
+      long silenceMillis,
+      Ticker ticker) {
     this.peer = peer;
     this.address = address;
     this.host = address.substring(0, address.lastIndexOf(':'));
@@ -95,6 +97,7 @@ final class PeerLink {
     this.timeoutMillis = timeoutMillis;
     this.probe = probe;
     this.silenceMillis = silenceMillis;
+    this.ticker = ticker;
   }
 
   /* Compared by identity. */
@@ -125,7 +128,7 @@ final class PeerLink {
 
     CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {
       if (owed.getAndIncrement() == 0) {
-        heardNanos = Ticker.SYSTEM.nanos();
+        heardNanos = ticker.nanos();
       }
       return streamFor(request).ask(encoded);
     }
@@ -153,13 +156,13 @@ final class PeerLink {
     }
 
     void answered() {
-      heardNanos = Ticker.SYSTEM.nanos();
+      heardNanos = ticker.nanos();
       owed.decrementAndGet();
     }
 
     boolean isSilent() {
       return owed.get() > 0
-          && Ticker.SYSTEM.nanos() - heardNanos > TimeUnit.MILLISECONDS.toNanos(silenceMillis / 4);
+          && ticker.nanos() - heardNanos > TimeUnit.MILLISECONDS.toNanos(silenceMillis / 4);
     }
 
     void close(Throwable why) {
@@ -211,9 +214,8 @@ final class PeerLink {
 
   private CompletableFuture<ByteString> exchange(
       Connection connection, PeerRequest request, ByteString message, long millis) {
-    return connection
-        .ask(request, message)
-        .orTimeout(millis, TimeUnit.MILLISECONDS)
+    return ticker
+        .orTimeout(connection.ask(request, message), millis, TimeUnit.MILLISECONDS)
         .handle((answer, error) -> answer(connection, answer, error));
   }
 
@@ -239,7 +241,7 @@ final class PeerLink {
    */
   Optional<String> trouble() {
     synchronized (lock) {
-      return Ticker.SYSTEM.nanos() - retryAtNanos < OLD_NEWS_NANOS
+      return ticker.nanos() - retryAtNanos < OLD_NEWS_NANOS
           ? Optional.ofNullable(trouble)
           : Optional.empty();
     }
@@ -305,7 +307,7 @@ final class PeerLink {
     synchronized (lock) {
       trouble = why;
       if (why != null) {
-        retryAtNanos = Ticker.SYSTEM.nanos();
+        retryAtNanos = ticker.nanos();
       }
     }
   }
@@ -316,7 +318,7 @@ final class PeerLink {
         throw new NeverSentException(end, null);
       }
       if (current == null) {
-        if (trouble != null && Ticker.SYSTEM.nanos() - retryAtNanos < 0) {
+        if (trouble != null && ticker.nanos() - retryAtNanos < 0) {
           throw new NeverSentException(peer + " could not be reached: " + trouble, null);
         }
         current = new Connection();
@@ -331,7 +333,7 @@ final class PeerLink {
         return;
       }
       current = null;
-      retryAtNanos = Ticker.SYSTEM.nanos() + PAUSE_NANOS;
+      retryAtNanos = ticker.nanos() + PAUSE_NANOS;
       trouble = reason(cause);
     }
     dialling.ended(address, connection.tls != null, cause);

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.rpc;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.time.Duration;
 import java.util.Map;
@@ -45,6 +46,7 @@ public final class PeerLinks implements AutoCloseable {
   private final int longestMessage;
   private final Duration timeout;
   private final long silenceMillis;
+  private final Ticker ticker;
 
   /**
    * Connections that notice within {@value #SILENCE_MILLIS} ms, and a quarter of that, that one has
@@ -63,7 +65,7 @@ public final class PeerLinks implements AutoCloseable {
       Dialling dialling,
       int longestMessage,
       Duration timeout) {
-    this(self, group, members, dialling, longestMessage, timeout, SILENCE_MILLIS);
+    this(self, group, members, dialling, longestMessage, timeout, SILENCE_MILLIS, Ticker.SYSTEM);
   }
 
   PeerLinks(
@@ -73,7 +75,8 @@ public final class PeerLinks implements AutoCloseable {
       Dialling dialling,
       int longestMessage,
       Duration timeout,
-      long silenceMillis) {
+      long silenceMillis,
+      Ticker ticker) {
     this(
         self,
         null,
@@ -83,7 +86,8 @@ public final class PeerLinks implements AutoCloseable {
         dialling,
         longestMessage,
         timeout,
-        silenceMillis);
+        silenceMillis,
+        ticker);
     for (RaftPeer peer : group.getPeers()) {
       String id = peer.getId().toString();
       if (!id.equals(self)) {
@@ -101,7 +105,8 @@ public final class PeerLinks implements AutoCloseable {
       Dialling dialling,
       int longestMessage,
       Duration timeout,
-      long silenceMillis) {
+      long silenceMillis,
+      Ticker ticker) {
     this.self = self;
     this.group = group;
     this.borrowed = borrowed;
@@ -111,6 +116,7 @@ public final class PeerLinks implements AutoCloseable {
     this.longestMessage = longestMessage;
     this.timeout = timeout;
     this.silenceMillis = silenceMillis;
+    this.ticker = ticker;
   }
 
   /** A connection to one replica of which nothing but the address is known; it is the name, too. */
@@ -140,7 +146,8 @@ public final class PeerLinks implements AutoCloseable {
         dialling,
         longestMessage,
         timeout,
-        SILENCE_MILLIS);
+        SILENCE_MILLIS,
+        Ticker.SYSTEM);
   }
 
   /**
@@ -162,7 +169,8 @@ public final class PeerLinks implements AutoCloseable {
         dialling,
         longestMessage,
         timeout,
-        SILENCE_MILLIS);
+        SILENCE_MILLIS,
+        Ticker.SYSTEM);
   }
 
   /** The same connections for another group of this node. Closing the result leaves them open. */
@@ -178,7 +186,8 @@ public final class PeerLinks implements AutoCloseable {
             dialling,
             longestMessage,
             timeout,
-            silenceMillis);
+            silenceMillis,
+            ticker);
     ofGroup.speakFor(history);
     return ofGroup;
   }
@@ -212,7 +221,8 @@ public final class PeerLinks implements AutoCloseable {
                             self.isEmpty()
                                 ? new PeerRequest.Clock()
                                 : new PeerRequest.TermProbe(self),
-                            silenceMillis));
+                            silenceMillis,
+                            ticker));
     return link[0];
   }
 

@@ -8,10 +8,21 @@ public final class Activity {
 
   private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  private final Ticker ticker;
   private volatile boolean seen;
 
   private boolean seenBefore; // guarded by this: in the last moment
-  private long begin = Ticker.SYSTEM.nanos(); // guarded by this: of this moment
+  private long begin; // guarded by this: of this moment
+
+  /** On the clock of the host. */
+  public Activity() {
+    this(Ticker.SYSTEM);
+  }
+
+  Activity(Ticker ticker) {
+    this.ticker = ticker;
+    this.begin = ticker.nanos();
+  }
 
   /** Something is being done. Costs next to nothing, however often it is called. */
   public void seen() {
@@ -22,7 +33,7 @@ public final class Activity {
 
   /** Whether something was done in this moment or the one before. */
   public synchronized boolean isBusy() {
-    long now = Ticker.SYSTEM.nanos();
+    long now = ticker.nanos();
     if (now - begin > MOMENT_NANOS) {
       seenBefore = seen;
       seen = false;

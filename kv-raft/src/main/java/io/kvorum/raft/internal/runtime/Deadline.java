@@ -25,7 +25,8 @@ public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
     return after(timeout, Ticker.SYSTEM);
   }
 
-  static Deadline after(Duration timeout, Ticker ticker) {
+  /** The same on another clock. */
+  public static Deadline after(Duration timeout, Ticker ticker) {
     checkTimeout(timeout, "timeout");
     return ofNanos(timeout.toNanos(), ticker);
   }

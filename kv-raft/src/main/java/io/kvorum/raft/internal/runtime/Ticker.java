@@ -2,6 +2,10 @@
 package io.kvorum.raft.internal.runtime;
 
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /** The clock of the runtime. A test of retries or timeouts gives a {@link Scheduler} its own. */
 public interface Ticker {
@@ -18,6 +22,23 @@ public interface Ticker {
         public long epochMillis() {
           return System.currentTimeMillis();
         }
+
+        @Override
+        public <T> CompletableFuture<T> orTimeout(
+            CompletableFuture<T> future, long time, TimeUnit unit) {
+          return future.orTimeout(time, unit);
+        }
+
+        @Override
+        public <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
+            CompletableFuture<T> future, T value, long time, TimeUnit unit) {
+          return future.completeOnTimeout(value, time, unit);
+        }
+
+        @Override
+        public void park(long nanos) {
+          LockSupport.parkNanos(nanos);
+        }
       };
 
   /** Monotonic time; only differences have a meaning. */
@@ -30,4 +51,17 @@ public interface Ticker {
   default Instant now() {
     return Instant.ofEpochMilli(epochMillis());
   }
+
+  /**
+   * Fails the future with TimeoutException unless it is done in time, and returns it. Unlike a task
+   * of a {@link Scheduler}, the timeout also comes after the node has closed.
+   */
+  <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, long time, TimeUnit unit);
+
+  /** The same, but the timeout completes the future with a value. */
+  <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
+      CompletableFuture<T> future, T value, long time, TimeUnit unit);
+
+  /** Sleeps for up to so long; an interrupt ends the sleep and stays set. */
+  void park(long nanos);
 }

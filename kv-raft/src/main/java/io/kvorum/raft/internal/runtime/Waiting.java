@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -76,9 +75,14 @@ public final class Waiting {
    * @throws UnavailableException if the thread is interrupted
    */
   public static void pause(long nanos, String when) {
-    long end = System.nanoTime() + nanos;
-    while (end - System.nanoTime() > 0) {
-      LockSupport.parkNanos(end - System.nanoTime());
+    pause(Ticker.SYSTEM, nanos, when);
+  }
+
+  /** The same by another clock, such as that of a deadline. */
+  public static void pause(Ticker ticker, long nanos, String when) {
+    long end = ticker.nanos() + nanos;
+    while (end - ticker.nanos() > 0) {
+      ticker.park(end - ticker.nanos());
       if (Thread.currentThread().isInterrupted()) {
         throw new UnavailableException("interrupted " + when, null);
       }

@@ -27,10 +27,10 @@ final class OpenForCallers implements AutoCloseable {
   private static final Duration RETRY_AFTER = Duration.ofSeconds(10);
 
   /** Something open. It is used and closed by who has the lock. */
-  private static final class Item {
+  private final class Item {
     final AutoCloseable resource;
     final ReentrantLock lock = new ReentrantLock();
-    volatile long usedNanos = Ticker.SYSTEM.nanos();
+    volatile long usedNanos = ticker.nanos();
     boolean closed;
 
     Item(AutoCloseable resource) {
@@ -56,9 +56,11 @@ final class OpenForCallers implements AutoCloseable {
   private final AtomicLong last =
       new AtomicLong(ThreadLocalRandom.current().nextLong(1L << 62)); // none of an earlier start
   private final long idleNanos;
+  private final Ticker ticker;
 
   OpenForCallers(Scheduler scheduler, Duration idle) {
     this.idleNanos = idle.toNanos();
+    this.ticker = scheduler.ticker();
     scheduler.every(Math.min(LOOK_NANOS, idleNanos), this::closeIdle);
   }
 
@@ -93,7 +95,7 @@ final class OpenForCallers implements AutoCloseable {
     } catch (IOException e) {
       throw new KvException("what a caller has open cannot be read: " + DiskError.reason(e), e);
     } finally {
-      item.usedNanos = Ticker.SYSTEM.nanos();
+      item.usedNanos = ticker.nanos();
       item.lock.unlock();
     }
   }
@@ -113,7 +115,7 @@ final class OpenForCallers implements AutoCloseable {
   private void closeIdle() {
     items.forEach(
         (number, item) -> {
-          if (!item.lock.isLocked() && Ticker.SYSTEM.nanos() - item.usedNanos > idleNanos) {
+          if (!item.lock.isLocked() && ticker.nanos() - item.usedNanos > idleNanos) {
             close(number);
           }
         });

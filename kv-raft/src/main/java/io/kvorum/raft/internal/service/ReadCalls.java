@@ -23,6 +23,7 @@ import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.watch.CommitReader;
 import io.kvorum.raft.internal.watch.CommitSource;
 import java.time.Duration;
@@ -147,9 +148,8 @@ public final class ReadCalls implements AutoCloseable {
         read.getTimeoutMillis() <= 0
             ? LONGEST_WAIT_MILLIS
             : Math.min(read.getTimeoutMillis(), LONGEST_WAIT_MILLIS);
-    return applied
-        .awaitTimestamp(ts)
-        .completeOnTimeout(0L, millis, TimeUnit.MILLISECONDS)
+    return Ticker.SYSTEM
+        .completeOnTimeout(applied.awaitTimestamp(ts), 0L, millis, TimeUnit.MILLISECONDS)
         .thenApply(
             reached -> {
               if (reached < ts && read.getConsistency() == ReadProto.Consistency.APPLIED) {

@@ -159,7 +159,7 @@ final class LeaderBalancer {
       } else if (noticed.hasPassed()) {
         return false;
       }
-      Waiting.pause(POLL_NANOS, "while leaders were spread");
+      Waiting.pause(noticed.ticker(), POLL_NANOS, "while leaders were spread");
     }
   }
 

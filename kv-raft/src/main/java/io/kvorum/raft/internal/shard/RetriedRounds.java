@@ -39,10 +39,13 @@ final class RetriedRounds<T> {
 
   private void attempt(int retries) {
     CompletableFuture<Void> unused =
-        round
-            .get()
-            .copy() // others wait for the same answer
-            .orTimeout(deadline.remainingMillis() + 1, TimeUnit.MILLISECONDS)
+        scheduler
+            .ticker()
+            .orTimeout(
+                round.get().copy() // others wait for the same answer
+                ,
+                deadline.remainingMillis() + 1,
+                TimeUnit.MILLISECONDS)
             .handle(
                 (answer, error) -> {
                   if (error == null) {

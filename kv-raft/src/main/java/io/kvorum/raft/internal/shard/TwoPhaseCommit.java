@@ -161,9 +161,12 @@ final class TwoPhaseCommit {
                       && coordinator
                           .scheduler()
                           .retry(BACKOFF, retries, waitEnd, () -> paused.complete(true))
-                  ? paused
+                  ? Ticker.SYSTEM
                       .completeOnTimeout(
-                          false, LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS) // the timer has closed
+                          paused,
+                          false,
+                          LOCK_WAIT_MILLIS,
+                          TimeUnit.MILLISECONDS) // the timer has closed
                       .<@Nullable Throwable>thenCompose(over -> prepare(rest, retries + 1))
                   : CompletableFuture.<@Nullable Throwable>completedFuture(refusal);
             });
@@ -306,11 +309,13 @@ final class TwoPhaseCommit {
                   LockResolver.urgently(
                       coordinator.access(), new Request.Settled(id), Deadline.after(SETTLE));
             });
-    return highest
-        .exceptionally(error -> known)
-        .copy()
+    return deadline
+        .ticker()
         .completeOnTimeout(
-            known, Math.min(PATIENCE_MILLIS, deadline.remainingMillis() / 2), TimeUnit.MILLISECONDS)
+            highest.exceptionally(error -> known).copy(),
+            known,
+            Math.min(PATIENCE_MILLIS, deadline.remainingMillis() / 2),
+            TimeUnit.MILLISECONDS)
         .thenApply(ts -> new Commit(ts, position));
   }
 

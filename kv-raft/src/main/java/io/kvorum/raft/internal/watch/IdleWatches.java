@@ -7,6 +7,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.fsm.interpret.RecordedCommit.Change;
 import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -97,7 +98,7 @@ final class IdleWatches {
       }
       return untilProgress == ProgressTimer.NOTHING
           ? wake
-          : wake.completeOnTimeout(ts, untilProgress, TimeUnit.NANOSECONDS);
+          : Ticker.SYSTEM.completeOnTimeout(wake, ts, untilProgress, TimeUnit.NANOSECONDS);
     }
 
     private void leave(CompletableFuture<Long> wake) {

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.watch;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -258,7 +259,9 @@ final class Subscription implements Flow.Subscription, Runnable {
     if (nanos == ProgressTimer.NOTHING || (set != null && !set.isDone())) {
       return;
     }
-    set = new CompletableFuture<Void>().completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS);
+    set =
+        Ticker.SYSTEM.completeOnTimeout(
+            new CompletableFuture<Void>(), null, nanos, TimeUnit.NANOSECONDS);
     alarm = set;
     CompletableFuture<Void> unused = set.thenRun(this::wake);
   }

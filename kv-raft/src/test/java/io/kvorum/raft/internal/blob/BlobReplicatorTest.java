@@ -10,7 +10,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.blob.BlobReplicator.Held;
 import io.kvorum.raft.internal.ratis.Voters;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.rules.ShortTimeout;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
@@ -52,12 +52,7 @@ final class BlobReplicatorTest {
     nodes.gone.add("b");
     assertThat(store(1, Duration.ofSeconds(20)).holders()).containsExactlyInAnyOrder("a", "c");
     nodes.gone.add("c");
-    assertThat(
-            ShortTimeout.failure(
-                timeout -> store(2, timeout),
-                thrown ->
-                    String.valueOf(thrown.getMessage())
-                        .matches("(?s).*stored on \\[a].*b=connection refused.*")))
+    assertThatThrownBy(() -> store(2, Duration.ofSeconds(20)))
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining("stored on [a] and not on a majority")
         .hasMessageContaining("b=connection refused");
@@ -68,7 +63,8 @@ final class BlobReplicatorTest {
   void aLearnerDoesNotCount() {
     voters = new Voters(Set.of("b", "c", "d"), Set.of());
     nodes.gone.addAll(Set.of("c", "d"));
-    assertThatThrownBy(() -> store(1, SOON)).isInstanceOf(UnavailableException.class);
+    assertThatThrownBy(() -> store(1, Duration.ofSeconds(20)))
+        .isInstanceOf(UnavailableException.class);
     nodes.gone.remove("d");
     assertThat(store(1, Duration.ofSeconds(20)).holders()).containsExactlyInAnyOrder("a", "b", "d");
   }
@@ -112,7 +108,7 @@ final class BlobReplicatorTest {
   }
 
   private Held store(int seed, Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = new ManualClock().scheduler().deadline(timeout);
     BlobBudget.Share share = nodes.node("a").budget().take(deadline);
     try {
       return spread.store(TestNodes.content(seed), share, deadline);

@@ -3,22 +3,18 @@ package io.kvorum.raft.internal.blob;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -104,18 +100,16 @@ final class BlobSourceTest {
   void aSilentMemberLeavesTimeForTheNext() {
     store("c");
     nodes.silent.put("b", 0);
-    List<String> members = new ArrayList<>(List.of("b", "c"));
-    IntStream.range(0, 40).forEach(i -> members.add("unasked" + i)); // they make the share short
-    PeerAnswer held = nodes.ask("c", new PeerRequest.FetchBlob(PART)).join();
-    source =
-        new BlobSource(
-            nodes.node("a"),
-            false,
-            () -> new TreeSet<>(members),
-            (id, request) ->
-                id.equals("c") ? CompletableFuture.completedFuture(held) : nodes.ask(id, request));
-    Deadline deadline = Deadline.after(Duration.ofSeconds(25));
-    assertThat(source.read(PART, deadline)).isEqualTo(CONTENT);
+    ManualClock clock = new ManualClock();
+    Deadline deadline = clock.scheduler().deadline(Duration.ofSeconds(20));
+
+    CompletableFuture<byte[]> read =
+        CompletableFuture.supplyAsync(() -> source.read(PART, deadline));
+    await().until(clock::hasTasks);
+    assertThat(read).isNotDone();
+    clock.advance(Duration.ofSeconds(10));
+
+    assertThat(read).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(CONTENT);
     assertThat(deadline.hasPassed()).isFalse();
   }
 

@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -23,6 +23,7 @@ class KnownMembersTest {
 
   private final Map<String, String> log = new TreeMap<>(Map.of("a", "a:1", "b", "b:1"));
   private final Map<String, PeerAnswer> answers = new HashMap<>();
+  private final ManualClock clock = new ManualClock();
   private boolean admitted = true;
   private final KnownMembers known =
       new KnownMembers(
@@ -32,7 +33,8 @@ class KnownMembersTest {
           () -> admitted,
           (member, request) ->
               CompletableFuture.completedFuture(
-                  answers.getOrDefault(member, new PeerAnswer.Done())));
+                  answers.getOrDefault(member, new PeerAnswer.Done())),
+          clock);
 
   @Test
   void aMemberThatWasHeardOfLeavesWithTheLog() {
@@ -51,7 +53,9 @@ class KnownMembersTest {
     known.askOthers();
     assertThat(known.addresses()).containsKey("c");
     tells("a", true, "a", "b");
-    await().atMost(Duration.ofMinutes(1)).until(() -> !known.addresses().containsKey("c"));
+    assertThat(known.addresses()).as("it asks once a second").containsKey("c");
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(known.addresses()).doesNotContainKey("c");
   }
 
   @Test

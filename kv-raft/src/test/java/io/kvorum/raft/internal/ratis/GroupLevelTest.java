@@ -16,9 +16,8 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.rules.ShortTimeout;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,13 +33,13 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 final class GroupLevelTest {
 
-  private static final Duration SOON = Duration.ofMillis(400);
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final PeerAnswer FIRST_RELEASE = new PeerAnswer.Refused(Refusal.INVALID, "?");
   private static final PeerAnswer THIS_RELEASE = new PeerAnswer.Clock(0, FeatureLevel.NEWEST);
 
   private final CheckpointableStore store = InMemoryMvccStore.create(StoreOptions.defaults());
-  private final Scheduler scheduler = new Scheduler("n1");
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = clock.scheduler();
   private final Map<String, CompletableFuture<PeerAnswer>> others = new ConcurrentHashMap<>();
   private final GroupLevel level =
       new GroupLevel(
@@ -76,8 +75,12 @@ final class GroupLevelTest {
     return CompletableFuture.completedFuture(null);
   }
 
-  private void reach(Duration timeout) {
-    assertThat(level.reach(2, Deadline.after(timeout))).succeedsWithin(PATIENCE);
+  /* The call must have ended when its timeout has passed. */
+  private void reach() {
+    CompletableFuture<Void> reached = level.reach(2, scheduler.deadline(TIMEOUT));
+    clock.advance(TIMEOUT);
+    assertThat(reached).isDone();
+    reached.join();
   }
 
   @Test
@@ -86,9 +89,7 @@ final class GroupLevelTest {
     answers("n3", FIRST_RELEASE);
     others.put("n4", CompletableFuture.failedFuture(new IOException("away")));
     level.start();
-    assertThat(
-            ShortTimeout.failure(
-                timeout -> level.reach(2, Deadline.after(timeout)).join(), "n3 runs version 0.1"))
+    assertThatThrownBy(this::reach)
         .cause()
         .isInstanceOfSatisfying(
             UpgradeIncompleteException.class,
@@ -98,16 +99,15 @@ final class GroupLevelTest {
 
     answers("n3", THIS_RELEASE);
     answers("n4", THIS_RELEASE);
-    reach(PATIENCE);
+    reach();
     assertThat(FeatureLevel.of(store)).isEqualTo(FeatureLevel.NEWEST);
   }
 
   @Test
   void blamesNobodyWhenAllCanAndNobodyLeads() {
     assertThat(level.has(1)).isTrue();
-    assertThatThrownBy(() -> level.reach(2, Deadline.after(SOON)).join())
-        .hasCauseInstanceOf(UnavailableException.class);
+    assertThatThrownBy(this::reach).hasCauseInstanceOf(UnavailableException.class);
     level.start();
-    reach(PATIENCE);
+    reach();
   }
 }

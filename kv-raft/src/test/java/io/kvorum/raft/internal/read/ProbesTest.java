@@ -3,10 +3,10 @@ package io.kvorum.raft.internal.read;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
@@ -26,7 +26,8 @@ class ProbesTest {
   private static final long LONG_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final PeerAnswer TERM = new PeerAnswer.Term(4, 700);
 
-  private final Scheduler scheduler = new Scheduler("test");
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = clock.scheduler();
   private final Map<String, CompletableFuture<PeerAnswer>> asked = new ConcurrentHashMap<>();
   private final Queue<String> order = new ConcurrentLinkedQueue<>();
   private final Round round = new Round(4, "a", new Voters(Set.of("a", "b", "c"), Set.of()));
@@ -54,7 +55,7 @@ class ProbesTest {
   }
 
   @Test
-  void whoAnsweredBeforeIsEnough() throws InterruptedException {
+  void whoAnsweredBeforeIsEnough() {
     for (String preferred : Set.of("b", "c")) {
       asked.clear();
       Round own = new Round(4, "a", new Voters(Set.of("a", "b", "c"), Set.of()));
@@ -68,7 +69,7 @@ class ProbesTest {
       probes.begin(new OpenCalls<>(scheduler));
       assertThat(own.verdict())
           .isCompletedWithValue(new Round.Confirmation(4, 700, Set.of("a", preferred)));
-      TimeUnit.MILLISECONDS.sleep(50); // past the patience
+      clock.advance(Duration.ofMillis(50)); // past the patience
       assertThat(asked).containsOnlyKeys(preferred);
     }
   }
@@ -76,7 +77,8 @@ class ProbesTest {
   @Test
   void theOthersAreAskedWhenItIsSlow() {
     begin(Set.of("b"), LONG_NANOS);
-    await().until(() -> asked.containsKey("c"));
+    assertThat(order).containsExactly("b");
+    clock.advance(Duration.ofMillis(5));
     assertThat(order).containsExactly("b", "c");
     answerOf("c").complete(TERM);
     assertThat(round.verdict())
@@ -97,7 +99,10 @@ class ProbesTest {
   @Test
   void aRoundThatNobodyAnswersFails() {
     begin(Set.of(), TimeUnit.MILLISECONDS.toNanos(20));
-    await().until(() -> round.verdict().isCompletedExceptionally());
+    clock.advance(Duration.ofMillis(24));
+    assertThat(round.verdict()).isNotDone();
+    clock.advance(Duration.ofMillis(1));
+    assertThat(round.verdict()).isCompletedExceptionally();
     assertThat(asked).containsOnlyKeys("b", "c");
   }
 }

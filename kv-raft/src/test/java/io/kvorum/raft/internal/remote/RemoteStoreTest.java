@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccCursor;
@@ -15,26 +14,26 @@ import io.kvorum.raft.internal.protocol.NodeProto.EntryProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Protos;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.rules.ShortTimeout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A group without end, which sends one entry at a time. */
+/** A group without end, which sends one entry in 100 ms. */
 @Timeout(30)
 final class RemoteStoreTest {
 
   private static final long TS = 3;
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  private final Scheduler scheduler = new Scheduler("n4");
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler scheduler = clock.scheduler();
   private final AtomicInteger asked = new AtomicInteger();
   private final RemoteStore store =
       new RemoteStore(ThreeMembers.that(this::answer, scheduler), Duration.ofSeconds(20));
@@ -52,49 +51,32 @@ final class RemoteStoreTest {
             .setMore(true)
             .addEntries(EntryProto.newBuilder().setKey(key).setValue(key))
             .build();
-    return CompletableFuture.supplyAsync(
-        () -> new PeerAnswer.Result(page),
-        CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS));
+    clock.advance(Duration.ofMillis(100));
+    return CompletableFuture.completedFuture(new PeerAnswer.Result(page));
   }
 
   @Test
   void allPagesOfAScanShareTheDeadlineOfTheCall() {
-    ShortTimeout.untilEnough(
-        timeout -> {
-          asked.set(0);
-          StoreReader ofCall = store.until(Deadline.after(timeout));
-          assertThatThrownBy(() -> ofCall.scanAt(KeyRange.all(), Integer.MAX_VALUE, TS))
-              .isInstanceOf(UnavailableException.class);
-          assertThatThrownBy(() -> ofCall.scanRecords(KeyRange.all(), Integer.MAX_VALUE))
-              .isInstanceOf(UnavailableException.class);
-          return asked.get() > 1;
-        });
+    StoreReader ofCall = store.until(scheduler.deadline(TIMEOUT));
+    assertThatThrownBy(() -> ofCall.scanAt(KeyRange.all(), Integer.MAX_VALUE, TS))
+        .isInstanceOf(UnavailableException.class);
+    assertThatThrownBy(() -> ofCall.scanRecords(KeyRange.all(), Integer.MAX_VALUE))
+        .isInstanceOf(UnavailableException.class);
+    assertThat(asked).hasValue(10);
   }
 
   @Test
   void whatACallHasOpenedLivesLonger() {
-    ShortTimeout.untilEnough(this::opensAndReadsLater);
-  }
-
-  private boolean opensAndReadsLater(Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
-    boolean isOpen = false;
-    StoreReader ofCall = store.until(deadline);
+    StoreReader ofCall = store.until(scheduler.deadline(TIMEOUT));
     try (MvccCursor cursor = ofCall.openCursor(KeyRange.all(), TS, false);
         RecordCursor records = ofCall.openRecords(KeyRange.all())) {
-      isOpen = true;
-      await().until(deadline::hasPassed);
+      clock.advance(TIMEOUT);
       for (int step = 0; step < 3; step++) {
         assertThat(cursor.next()).isTrue();
         assertThat(records.next()).isTrue();
       }
       assertThatThrownBy(() -> ofCall.openRecords(KeyRange.all()))
           .isInstanceOf(UnavailableException.class);
-    } catch (UnavailableException e) {
-      if (isOpen) {
-        throw e;
-      }
     }
-    return isOpen;
   }
 }

@@ -9,6 +9,7 @@ import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.ReservedPort;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -44,18 +45,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Both ends of what replicas ask each other, over a real connection. */
+/** Both ends of what replicas ask each other, over a real connection and on a manual clock. */
 @Timeout(60)
 class PeerLinksTest {
 
   private static final int LONGEST_MESSAGE = 64 << 20;
   private static final long SILENCE_MILLIS = 400;
+  private static final Duration PAUSE = Duration.ofMillis(100); // between two connections
   private static final PeerRequest.TermProbe PROBE = new PeerRequest.TermProbe("a");
   private static final PeerAnswer TERM = new PeerAnswer.Term(7, 8);
   private static final PeerAnswer DONE = new PeerAnswer.Done();
 
   private String host = "127.0.0.1";
-  private long silenceMillis = SILENCE_MILLIS;
+  private final ManualClock clock = new ManualClock();
   private int port;
   private @Nullable Server server;
   private @Nullable PeerLinks links;
@@ -207,7 +209,7 @@ class PeerLinksTest {
         answered++;
       } catch (ExecutionException e) {
         assertThat(e.getCause()).isInstanceOf(NeverSentException.class);
-        TimeUnit.MILLISECONDS.sleep(20);
+        clock.advance(PAUSE);
       }
     }
     assertThat(carriedOut).hasValue(1);
@@ -218,12 +220,15 @@ class PeerLinksTest {
     AtomicBoolean answers = new AtomicBoolean(true);
     serve(request -> answers.get() ? atOnce(request) : later(request));
     PeerLinks all = links(Duration.ofSeconds(1));
-    untilAnswered(all); // the first connection of a JVM may take longer than the timeout
+    untilAnswered(all);
     answers.set(false);
     CompletableFuture<PeerAnswer> silent = all.ask("b", PROBE);
+    next();
+    clock.advance(Duration.ofMillis(999));
+    assertThat(silent).isNotDone();
+    clock.advance(Duration.ofMillis(1));
     assertThatThrownBy(() -> get(silent)).hasCauseInstanceOf(TimeoutException.class);
     assertThat(all.unreachable()).containsOnlyKeys("b");
-    next();
     answers.set(true);
     untilAnswered(all);
   }
@@ -234,12 +239,10 @@ class PeerLinksTest {
     serve(this::later);
     PeerLinks all = links(Duration.ofSeconds(30));
     CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
-    await()
-        .until(
-            () -> {
-              all.look();
-              return write.isDone();
-            });
+    clock.advance(Duration.ofMillis(SILENCE_MILLIS / 2));
+    all.look();
+    assertThat(write).isNotDone();
+    clock.advance(Duration.ofMillis(SILENCE_MILLIS));
     assertThatThrownBy(() -> get(write)).hasCauseInstanceOf(TimeoutException.class);
     assertThat(all.unreachable()).isEqualTo(Map.of("b", "no answer"));
   }
@@ -255,17 +258,16 @@ class PeerLinksTest {
           }
           return later(request);
         });
-    silenceMillis = 3_000; // so long a probe may take
     PeerLinks all = links(Duration.ofSeconds(30));
     untilAnswered(all);
     probes.set(0);
     CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
-    await()
-        .until(
-            () -> {
-              all.look();
-              return probes.get() > 2;
-            });
+    for (int looks = 1; looks <= 5; looks++) {
+      clock.advance(Duration.ofMillis(SILENCE_MILLIS / 2));
+      all.look();
+      get(all.ask("b", PROBE)); // answered behind the probe of the look
+      assertThat(probes).hasValue(2 * looks);
+    }
     next().answer().complete(DONE);
     assertThat(get(write)).isEqualTo(new PeerAnswer.Done());
   }
@@ -282,12 +284,11 @@ class PeerLinksTest {
     CompletableFuture<PeerAnswer> behind = all.ask("b", new PeerRequest.Transfer("a", 5));
     next().answer().complete(DONE);
     assertThat(get(behind)).isEqualTo(new PeerAnswer.Done()); // so the first one has come, too
-    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(3 * SILENCE_MILLIS);
-    while (System.nanoTime() < end) {
-      all.look();
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
-    assertThat(asked).isEmpty(); // no probe
+    clock.advance(Duration.ofMillis(3 * SILENCE_MILLIS));
+    all.look();
+    PeerRequest read = new PeerRequest.ReadIndex("a", 5, false);
+    assertThat(all.ask("b", read)).isNotDone();
+    assertThat(next().request()).as("a probe would have come first").isEqualTo(read);
   }
 
   /* java.util.logging has settings of its own, so what is logged there surprises an application. */
@@ -381,7 +382,11 @@ class PeerLinksTest {
   private void untilAnswered(PeerLinks all) {
     await()
         .ignoreExceptions()
-        .until(() -> get(all.ask("b", PROBE)).equals(new PeerAnswer.Term(7, 8)));
+        .until(
+            () -> {
+              clock.advance(PAUSE);
+              return get(all.ask("b", PROBE)).equals(new PeerAnswer.Term(7, 8));
+            });
   }
 
   private interface Answering {
@@ -416,7 +421,8 @@ class PeerLinksTest {
                 RaftPeer.newBuilder().setId("a").setAddress("127.0.0.1:1").build(),
                 RaftPeer.newBuilder().setId("b").setAddress(host + ":" + port).build()));
     links =
-        new PeerLinks("a", group, Map::of, Dialling.PLAIN, LONGEST_MESSAGE, timeout, silenceMillis);
+        new PeerLinks(
+            "a", group, Map::of, Dialling.PLAIN, LONGEST_MESSAGE, timeout, SILENCE_MILLIS, clock);
     return links;
   }
 

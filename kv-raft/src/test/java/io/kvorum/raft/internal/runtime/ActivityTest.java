@@ -2,20 +2,24 @@
 package io.kvorum.raft.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class ActivityTest {
 
   @Test
   void aNodeIsBusyForAMomentAfterEachCall() {
-    Activity activity = new Activity();
+    ManualClock clock = new ManualClock();
+    Activity activity = new Activity(clock);
     assertThat(activity.isBusy()).isFalse();
     for (int i = 0; i < 2; i++) {
       activity.seen();
       assertThat(activity.isBusy()).isTrue();
-      await().until(() -> !activity.isBusy());
+      clock.advance(Duration.ofMillis(51));
+      assertThat(activity.isBusy()).as("in the next moment").isTrue();
+      clock.advance(Duration.ofMillis(51));
+      assertThat(activity.isBusy()).isFalse();
     }
   }
 }

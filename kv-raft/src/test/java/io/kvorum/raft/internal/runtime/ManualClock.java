@@ -4,9 +4,11 @@ package io.kvorum.raft.internal.runtime;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** A clock that only the test moves. Due tasks run in the thread that moves it. */
@@ -39,6 +41,31 @@ public final class ManualClock implements Ticker, Scheduler.Delays {
     FutureTask<?> future = new FutureTask<>(task, true);
     tasks.add(new Due(nanos + Math.max(0, delayNanos), scheduled++, future));
     return future;
+  }
+
+  @Override
+  public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, long time, TimeUnit unit) {
+    Future<?> unused =
+        schedule(() -> future.completeExceptionally(new TimeoutException()), unit.toNanos(time));
+    return future;
+  }
+
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
+      CompletableFuture<T> future, T value, long time, TimeUnit unit) {
+    Future<?> unused = schedule(() -> future.complete(value), unit.toNanos(time));
+    return future;
+  }
+
+  /** A thread that sleeps moves the clock. */
+  @Override
+  public void park(long time) {
+    advance(Duration.ofNanos(time));
+  }
+
+  /** Whether a task waits for its time. */
+  public synchronized boolean hasTasks() {
+    return !tasks.isEmpty();
   }
 
   /** Lets time pass, and runs each task at its time. */

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.GroupMember.Role;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 final class LeaderBalancerTest {
 
-  private static final Duration PATIENCE = Duration.ofMillis(500);
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   /** A group that does as it is told, unless it refuses a member. */
   private static final class Group {
@@ -61,7 +61,7 @@ final class LeaderBalancerTest {
   }
 
   private static List<String> spread(Group... groups) {
-    LeaderBalancer spread = new LeaderBalancer(Deadline.after(PATIENCE));
+    LeaderBalancer spread = new LeaderBalancer(new ManualClock().scheduler().deadline(PATIENCE));
     for (Group group : groups) {
       spread.add(group.name, () -> group.members, (member, deadline) -> group.lead(member));
     }

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.submit;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.ProposalGate;
@@ -10,7 +9,9 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +33,8 @@ final class TurnsTest {
   private static final long PATIENT = TimeUnit.HOURS.toNanos(1);
   private static final CompletableFuture<String> DONE = CompletableFuture.completedFuture("");
 
-  private final Scheduler running = new Scheduler("test");
+  private final ManualClock clock = new ManualClock();
+  private final Scheduler running = clock.scheduler();
   private final Map<String, Turns> nodes = new ConcurrentHashMap<>();
 
   @AfterEach
@@ -126,14 +128,19 @@ final class TurnsTest {
   void theTurnOfANodeThatIsGoneEnds() {
     Turns leader = node("n1", running);
     assertThat(join(node("n2"), 0).reached()).isDone();
-    await().until(leader::isQuiet);
+    assertThat(leader.isQuiet()).isFalse();
+    clock.advance(Duration.ofNanos(2 * Turns.LONGEST_NANOS));
+    assertThat(leader.isQuiet()).isTrue();
   }
 
   @Test
   void aCallerThatNeverLeavesIsPassed() {
     Turns leader = node("n1", running);
     assertThat(join(leader, 0).reached()).isDone();
-    await().until(join(leader, 1).reached()::isDone);
+    Turns.Place next = join(leader, 1);
+    assertThat(next.reached()).isNotDone();
+    clock.advance(Duration.ofNanos(Turns.LONGEST_NANOS));
+    assertThat(next.reached()).isDone();
   }
 
   @Test
