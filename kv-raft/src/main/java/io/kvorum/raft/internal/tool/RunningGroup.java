@@ -9,36 +9,37 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.ratis.Conditions;
 import io.kvorum.raft.internal.ratis.MembersChange;
+import io.kvorum.raft.internal.remote.LeaderCache;
+import io.kvorum.raft.internal.remote.LeaderCache.Told;
 import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.remote.TlsHint;
 import io.kvorum.raft.internal.rpc.HostNames;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group that runs elsewhere, reached through the ports of its members. It follows the members and
- * the leader by itself; one address that answers is enough. Thread-safe.
+ * A group that runs elsewhere, reached through the ports of its members. It finds the members and
+ * the leader by the client's {@link LeaderCache}; one address that answers is enough. Thread-safe.
  */
 public final class RunningGroup implements AutoCloseable {
 
   private static final int LONGEST_ANSWER_BYTES = 1024 * 1024;
-  private static final long ANSWER_MILLIS = 2_000;
 
   /** How long slow members are asked again: a first connection on a busy host takes seconds. */
   private static final Duration SEARCH = Duration.ofSeconds(10);
@@ -50,7 +51,8 @@ public final class RunningGroup implements AutoCloseable {
   private final Duration timeout;
   private final Dialling dialling;
   private final @Nullable String name;
-  private final Map<String, PeerLinks> links = new ConcurrentHashMap<>();
+  private final View first;
+  private @Nullable View further; // guarded by this
   private final MembersChange change =
       new MembersChange(this::ask, member -> askCondition(member.address()));
 
@@ -79,6 +81,7 @@ public final class RunningGroup implements AutoCloseable {
     this.timeout = timeout;
     this.dialling = dialling;
     this.name = name;
+    this.first = new View(null, null);
   }
 
   /**
@@ -87,27 +90,13 @@ public final class RunningGroup implements AutoCloseable {
    * @throws UnavailableException if none of the addresses answers in time
    */
   public SortedMap<String, GroupMember> members() {
-    return Conditions.addTo(roster(), member -> askCondition(member.address())).join();
+    return Conditions.addTo(
+            view().leaderOrContact().view().members(), member -> askCondition(member.address()))
+        .join();
   }
 
   private CompletableFuture<PeerAnswer> askCondition(String address) {
-    return link(address).ask(address, new PeerRequest.AskCondition());
-  }
-
-  private SortedMap<String, GroupMember> roster() {
-    PeerAnswer.Members first = first().getValue();
-    Optional<GroupMember> leads =
-        first.members().values().stream().filter(GroupMember::leads).findFirst();
-    if (leads.isPresent() && !leads.get().id().equals(first.self())) {
-      try {
-        if (ask(leads.get().address()) instanceof PeerAnswer.Members told) {
-          return told.members();
-        }
-      } catch (CompletionException e) {
-        return first.members(); // they are about to miss it themselves
-      }
-    }
-    return first.members();
+    return view().links.ask(address, new PeerRequest.AskCondition());
   }
 
   /** See {@link io.kvorum.raft.KvNode#addMember}. */
@@ -130,20 +119,15 @@ public final class RunningGroup implements AutoCloseable {
    * may stay open for some time, so the caller keeps a deadline.
    */
   public CompletableFuture<PeerAnswer> ask(PeerRequest request) {
-    SortedMap<String, GroupMember> members;
     try {
-      members = roster();
+      Told told = view().leaderOrContact();
+      if (!told.isOfLeader()) {
+        throw new UnavailableException("the group has no leader", null);
+      }
+      return view().links.ask(told.node(), request);
     } catch (UnavailableException e) {
       return CompletableFuture.failedFuture(e);
     }
-    return members.values().stream()
-        .filter(GroupMember::leads)
-        .findFirst()
-        .map(member -> link(member.address()).ask(member.address(), request))
-        .orElseGet(
-            () ->
-                CompletableFuture.failedFuture(
-                    new UnavailableException("the group has no leader", null)));
   }
 
   /**
@@ -154,78 +138,93 @@ public final class RunningGroup implements AutoCloseable {
    * @throws UnavailableException if none of the addresses answers
    */
   public <T> T withOne(BiFunction<String, PeerLinks, T> calls) {
-    String address = first().getKey();
-    return calls.apply(address, link(address));
+    return calls.apply(view().contact().node(), view().links);
   }
 
-  /* The first address that answers, and what it says. */
-  private Map.Entry<String, PeerAnswer.Members> first() {
-    return first(Deadline.after(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH));
+  /* The id of a further group follows from the name of the cluster. */
+  private synchronized View view() {
+    if (name == null) {
+      return first;
+    } else if (further == null) {
+      Map<String, String> report = new RemoteReplica(first.contact().node(), first.links).status();
+      further = new View(NodeSettings.groupId(report.getOrDefault("cluster", ""), name), first);
+    }
+    return further;
   }
 
-  private Map.Entry<String, PeerAnswer.Members> first(Deadline search) {
-    boolean isSlow = false;
-    List<String> silent = new ArrayList<>();
-    for (String address : addresses) {
-      String why;
-      try {
-        PeerAnswer answer = ask(address);
-        if (answer instanceof PeerAnswer.Members told) {
-          return Map.entry(address, told);
+  /** One group of the nodes, and the connections to it. */
+  private final class View {
+    final LeaderCache cache;
+    final PeerLinks links;
+
+    /** Both arguments are null for the first group. */
+    View(@Nullable UUID group, @Nullable View ofFirst) {
+      cache = new LeaderCache(group, this::askMembers, this::nodes, null, Ticker.SYSTEM);
+      links =
+          ofFirst == null
+              ? PeerLinks.ofClient(
+                  cache::addresses, dialling, LONGEST_ANSWER_BYTES, timeout.plus(GRACE))
+              : ofFirst.links.inGroup(group, cache::addresses);
+    }
+
+    private Set<String> nodes() {
+      Set<String> nodes = new LinkedHashSet<>(addresses);
+      nodes.addAll(cache.addresses().keySet());
+      return nodes;
+    }
+
+    /* A failure becomes a refusal whose words tell the operator what to do. */
+    private CompletableFuture<PeerAnswer> askMembers(String node) {
+      return Ticker.SYSTEM
+          .orTimeout(
+              links.ask(node, new PeerRequest.AskMembers()),
+              timeout.toMillis(),
+              TimeUnit.MILLISECONDS)
+          .handle(
+              (answer, error) -> {
+                if (error != null) {
+                  return unavailable(CompletionCause.reason(error) + TlsHint.of(dialling, error));
+                }
+                return answer instanceof PeerAnswer.Refused refused
+                        && refused.refusal() == Refusal.INVALID
+                    ? unavailable("it runs version 0.1, which does not tell its members")
+                    : answer;
+              });
+    }
+
+    /** The first node that answers, beginning with the given addresses. */
+    Told contact() {
+      Deadline search = Deadline.after(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH);
+      while (true) {
+        Optional<Told> told = cache.askFirst().join();
+        if (told.isPresent()) {
+          return told.get();
         }
-        why = answer instanceof PeerAnswer.Refused refused ? reason(refused) : answer.toString();
-      } catch (CompletionException e) {
-        isSlow |= CompletionCause.of(e) instanceof TimeoutException;
-        why = CompletionCause.reason(e) + TlsHint.of(dialling, e);
-      } catch (UnavailableException e) {
-        why = String.valueOf(e.getMessage());
+        Map<String, String> troubles = cache.troubles();
+        if (search.hasPassed() || !troubles.containsValue(LeaderCache.NO_ANSWER)) {
+          throw new UnavailableException(
+              addresses.stream()
+                  .map(address -> address + " (" + troubles.get(address) + ")")
+                  .collect(Collectors.joining(", ", "no member of a group answers at ", "")),
+              null);
+        }
       }
-      silent.add(address + " (" + why + ")");
     }
-    if (isSlow && !search.hasPassed()) {
-      return first(search);
-    }
-    throw new UnavailableException(
-        "no member of a group answers at " + String.join(", ", silent), null);
-  }
 
-  private static String reason(PeerAnswer.Refused refused) {
-    return refused.refusal() == Refusal.INVALID
-        ? "it runs version 0.1, which does not tell its members"
-        : refused.why();
-  }
-
-  private PeerAnswer ask(String address) {
-    return link(address)
-        .ask(address, new PeerRequest.AskMembers())
-        .orTimeout(Math.min(ANSWER_MILLIS, timeout.toMillis()), TimeUnit.MILLISECONDS)
-        .join();
-  }
-
-  /* It follows from the name of the cluster. */
-  private UUID groupId(String group, String address) {
-    try (PeerLinks first = PeerLinks.to(address, dialling, LONGEST_ANSWER_BYTES)) {
-      return NodeSettings.groupId(
-          new RemoteReplica(address, first).status().getOrDefault("cluster", ""), group);
-    } catch (UnavailableException e) {
-      throw new UnavailableException(e.getMessage() + TlsHint.of(dialling, e), e.getCause());
+    Told leaderOrContact() {
+      Told contact = contact();
+      return contact.isOfLeader()
+          ? contact
+          : cache.askLeader(contact.view()).join().orElse(contact);
     }
   }
 
-  private PeerLinks link(String address) {
-    return links.computeIfAbsent(
-        address,
-        to ->
-            PeerLinks.to(
-                to,
-                name == null ? null : groupId(name, to),
-                dialling,
-                LONGEST_ANSWER_BYTES,
-                timeout.plus(GRACE)));
+  private static PeerAnswer unavailable(String why) {
+    return new PeerAnswer.Refused(Refusal.UNAVAILABLE, why);
   }
 
   @Override
   public void close() {
-    links.values().forEach(PeerLinks::close);
+    first.links.close(); // a further group borrows them
   }
 }

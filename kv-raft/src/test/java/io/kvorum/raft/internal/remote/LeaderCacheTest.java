@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -95,6 +96,44 @@ final class LeaderCacheTest {
     tells("n3", GROUP, "n3", "", "n1", "n3");
     cache.refresh();
     assertThat(cache.addresses()).containsOnlyKeys("n1", "n2");
+  }
+
+  @Test
+  void aCommandGetsTheFirstNodeThatAnswersAndTheLeaderWithoutWaitingForOthers() {
+    LeaderCache cache = cache();
+    refuses("n1");
+    tells("n2", GROUP, "n2", "n3", "n1", "n2", "n3");
+    tells("n3:1", GROUP, "n3", "n3", "n1", "n2", "n3");
+    tells(SEED, GROUP, "n9", "n9", "n9"); // founded apart, under the same name
+
+    assertThat(node(cache.askFirst())).contains("n2");
+    assertThat(node(cache.askLeader(viewOf("n2")))).contains("n3:1");
+  }
+
+  @Test
+  void aSilentNodeHoldsACommandUpForTwoSeconds() {
+    LeaderCache cache = cache();
+    tells("n2", GROUP, "n2", "", "n1", "n2", "n3");
+    var first = cache.askFirst();
+    var leader = cache.askLeader(viewOf("n2"));
+    clock.advance(Duration.ofMillis(1_999));
+    assertThat(first).isNotDone();
+    assertThat(leader).isNotDone();
+
+    clock.advance(Duration.ofMillis(1));
+
+    assertThat(node(first)).contains("n2");
+    assertThat(node(leader)).isEmpty();
+    assertThat(cache.troubles()).containsEntry("n1", LeaderCache.NO_ANSWER);
+  }
+
+  private PeerAnswer.Members viewOf(String node) {
+    return (PeerAnswer.Members) Objects.requireNonNull(says.get(node)).join();
+  }
+
+  private static Optional<String> node(CompletableFuture<Optional<LeaderCache.Told>> search) {
+    assertThat(search).isDone();
+    return search.join().map(LeaderCache.Told::node);
   }
 
   @Test
