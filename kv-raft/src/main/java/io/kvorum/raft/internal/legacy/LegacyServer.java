@@ -15,12 +15,18 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Answers a request of version 1 by the handlers of the current protocol. */
@@ -28,6 +34,8 @@ public final class LegacyServer {
 
   /** The calls of the kv command name no timeout. */
   private static final long READ_MILLIS = 10_000;
+
+  private static final Backoff BACKOFF = Backoff.ofMillis(20, 200);
 
   private LegacyServer() {}
 
@@ -49,6 +57,14 @@ public final class LegacyServer {
   public static CompletableFuture<ByteString> answer(
       ByteString message, Function<Addressed, CompletableFuture<PeerAnswer>> handlers)
       throws IOException {
+    return answer(message, handlers, Ticker.SYSTEM);
+  }
+
+  static CompletableFuture<ByteString> answer(
+      ByteString message,
+      Function<Addressed, CompletableFuture<PeerAnswer>> handlers,
+      Ticker ticker)
+      throws IOException {
     UUID group = PeerGrammar.groupOf(message).orElse(null);
     ByteString request = group == null ? message : PeerGrammar.withoutGroup(message);
     Optional<ByteString> body = PeerGrammar.callOf(request);
@@ -60,10 +76,40 @@ public final class LegacyServer {
     Parts.Reader in = new Parts.Reader(body.get());
     int kind = in.kind();
     Adapted adapted = Calls.tellsProblem(kind) ? ofNode(kind, in) : ofCommand(kind, in);
-    return handlers
-        .apply(new Addressed(null, group, new PeerRequest.Call(adapted.call().build())))
+    Addressed call = new Addressed(null, group, new PeerRequest.Call(adapted.call().build()));
+    CompletableFuture<PeerAnswer> answered =
+        kind == Calls.GET || kind == Calls.ENTRIES
+            ? read(
+                () -> handlers.apply(call),
+                Deadline.after(Duration.ofMillis(READ_MILLIS), ticker),
+                0)
+            : handlers.apply(call);
+    return answered
         .thenApply(answer -> encode(kind, adapted, answer))
         .exceptionally(error -> PeerGrammar.encode(PeerAnswer.Refused.of(error)));
+  }
+
+  /*
+   * A replica that joins refuses a read, so that the client asks another one. The command of
+   * release 0.2 asks no other, and relies on the replica to wait.
+   */
+  private static CompletableFuture<PeerAnswer> read(
+      Supplier<CompletableFuture<PeerAnswer>> attempt, Deadline deadline, int retries) {
+    return attempt
+        .get()
+        .thenCompose(
+            answer -> {
+              long pause = BACKOFF.nanos(retries);
+              return answer instanceof PeerAnswer.Refused refused
+                      && refused.refusal() == Refusal.UNAVAILABLE
+                      && deadline.remainingNanos() > pause
+                  ? deadline
+                      .ticker()
+                      .completeOnTimeout(
+                          new CompletableFuture<Boolean>(), true, pause, TimeUnit.NANOSECONDS)
+                      .thenCompose(paused -> read(attempt, deadline, retries + 1))
+                  : CompletableFuture.completedFuture(answer);
+            });
   }
 
   /** Refuses what is not of the current version, in the version that all releases read. */

@@ -38,6 +38,7 @@ import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -49,6 +50,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -159,6 +162,30 @@ class LegacyCallsTest {
         .isEqualTo(new Parts.Writer().bytes(bytes("1")).message());
     assertThat(oldCall(kind(2).bytes(bytes("y"))))
         .isEqualTo(new Parts.Writer().bytes(null).message());
+  }
+
+  @Test
+  void anOldReadWaitsForAReplicaThatJoinsUntilItsTimeout() throws IOException {
+    ManualClock clock = new ManualClock();
+    PeerAnswer notYet = PeerAnswer.Refused.of(new UnavailableException("cannot answer yet", null));
+    AtomicReference<PeerAnswer> says = new AtomicReference<>(notYet);
+    Function<Addressed, CompletableFuture<PeerAnswer>> replica =
+        asked -> CompletableFuture.completedFuture(says.get());
+    ByteString get = PeerGrammar.call(kind(2).bytes(bytes("y")).message());
+    ByteString scan = PeerGrammar.call(kind(4).flag(false).bytes(null).bytes(null).message());
+
+    CompletableFuture<ByteString> early = LegacyServer.answer(scan, replica, clock);
+    clock.advance(Duration.ofSeconds(5));
+    CompletableFuture<ByteString> late = LegacyServer.answer(get, replica, clock);
+    assertThat(early).isNotDone();
+    clock.advance(Duration.ofSeconds(5));
+    assertThat(early).isCompletedWithValue(PeerGrammar.encode(notYet));
+    assertThat(late).isNotDone();
+
+    says.set(new PeerAnswer.Result(ResultProto.getDefaultInstance()));
+    clock.advance(Duration.ofMillis(200));
+    assertThat(late)
+        .isCompletedWithValue(PeerGrammar.result(new Parts.Writer().bytes(null).message()));
   }
 
   @Test
