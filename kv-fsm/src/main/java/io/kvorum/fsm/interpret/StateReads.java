@@ -74,12 +74,6 @@ public final class StateReads {
     return store.openRecords(UploadKeys.CHUNKS.all(upload));
   }
 
-  /** The prepared transaction that will write the key if it commits; empty when none will. */
-  public static Optional<TransactionId> writerOf(StoreReader store, byte[] key) {
-    byte[] lock = store.getRecord(RecordKeys.lock(RecordKeys.WRITE_LOCK, key));
-    return lock == null ? Optional.empty() : Optional.of(RecordKeys.holder(lock, 0));
-  }
-
   /**
    * The transactions of two phases, from one point in time.
    *

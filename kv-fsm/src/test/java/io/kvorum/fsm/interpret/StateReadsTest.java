@@ -68,7 +68,7 @@ final class StateReadsTest {
       apply(store, 0, new Request.Clock(50));
       long readable = store.lastCommitTs();
 
-      assertThat(StateReads.writerOf(store, KEY)).contains(id);
+      assertThat(StateReads.writersIn(store, KeyRange.only(KEY))).containsExactly(id);
       assertThat(StateReads.transaction(store, id))
           .containsInstanceOf(TransactionState.Prepared.class);
       assertThat(store.getAt(KEY, readable)).isNull();
@@ -77,7 +77,7 @@ final class StateReadsTest {
       assertThat(commitTs).isGreaterThan(readable);
       assertThat(store.getAt(KEY, readable)).isNull();
       assertThat(store.getAt(KEY, commitTs)).isEqualTo(KEY);
-      assertThat(StateReads.writerOf(store, KEY)).isEmpty();
+      assertThat(StateReads.writersIn(store, KeyRange.only(KEY))).isEmpty();
       assertThat(StateReads.transaction(store, id))
           .contains(new TransactionState.Ended(true, commitTs, List.of()));
     }

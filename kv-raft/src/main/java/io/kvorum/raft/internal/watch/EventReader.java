@@ -85,11 +85,6 @@ final class EventReader implements CommitReader {
     }
   }
 
-  /** Commits that were read and not handed out. */
-  int buffered() {
-    return page.size();
-  }
-
   /** {@inheritDoc} Reads at most one page. */
   @Override
   public @Nullable CommitEvent next(long wanted) {

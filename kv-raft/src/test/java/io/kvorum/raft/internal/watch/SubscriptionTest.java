@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -30,9 +32,9 @@ final class SubscriptionTest {
   private final TestSubscriber subscriber = new TestSubscriber();
   private final AtomicInteger ended = new AtomicInteger();
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5); // it may overflow
-  private EventReader reader =
-      new EventReader(
-          store.store, store.waiters::lastCommitTs, new WatchedRange(KeyRange.all()), 0);
+
+  /** How many events the subscriber had when each page was read. */
+  private final List<Integer> pages = new ArrayList<>();
 
   @AfterEach
   void noRuleWasBroken() {
@@ -46,8 +48,12 @@ final class SubscriptionTest {
 
   private Subscription subscribe(
       KeyRange range, long afterTs, @Nullable Duration every, TestSubscriber to) {
-    reader =
-        new EventReader(store.store, store.waiters::lastCommitTs, new WatchedRange(range), afterTs);
+    LongSupplier beforePage =
+        () -> {
+          pages.add(to.events.size());
+          return store.waiters.lastCommitTs();
+        };
+    EventReader reader = new EventReader(store.store, beforePage, new WatchedRange(range), afterTs);
     Subscription subscription =
         new Subscription(
             to,
@@ -142,10 +148,11 @@ final class SubscriptionTest {
     turn();
     assertThat(subscriber.events).isEmpty();
     for (int asked = 1; asked <= 50; asked++) {
+      pages.clear();
       subscriber.request(1);
       turn();
       assertThat(subscriber.events).hasSize(asked);
-      assertThat(reader.buffered()).isZero();
+      assertThat(pages).as("the event was read in this turn").contains(asked - 1);
     }
     subscriber.request(10);
     subscriber.request(20);
@@ -159,13 +166,17 @@ final class SubscriptionTest {
     for (int i = 0; i < 3_000; i++) {
       store.put("k", "v" + i);
     }
-    AtomicInteger most = new AtomicInteger();
-    subscriber.onEvent = event -> most.accumulateAndGet(reader.buffered(), Math::max);
     subscribe(KeyRange.all(), 0, subscriber);
     subscriber.request(Long.MAX_VALUE);
     turn();
     assertThat(subscriber.events).hasSize(3_000);
-    assertThat(most.get()).isBetween(1, EventReader.MOST_RECORDS);
+    pages.add(3_000);
+    assertThat(
+            IntStream.range(1, pages.size())
+                .map(i -> pages.get(i) - pages.get(i - 1))
+                .max()
+                .orElseThrow())
+        .isBetween(2, EventReader.MOST_RECORDS);
   }
 
   @Test

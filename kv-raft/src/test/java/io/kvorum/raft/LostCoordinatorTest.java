@@ -4,6 +4,7 @@ package io.kvorum.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Routes;
 import io.kvorum.fsm.interpret.StateReads;
@@ -51,7 +52,7 @@ class LostCoordinatorTest {
   }
 
   private static boolean isLocked(Replica group, byte[] key) {
-    return StateReads.writerOf(group.state().store(), key).isPresent();
+    return !StateReads.writersIn(group.state().store(), KeyRange.only(key)).isEmpty();
   }
 
   /* As the participant of a coordinator that never hears of the transaction. */
