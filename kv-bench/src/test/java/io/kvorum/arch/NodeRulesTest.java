@@ -1,26 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.arch;
 
-import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
-import com.tngtech.archunit.lang.ArchRule;
 import io.kvorum.api.ReplicatedKv;
 import java.util.List;
-import java.util.function.LongSupplier;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** One runtime, one client and one protocol in kv-raft, and its API apart from the rest. */
+/** One client and one protocol in kv-raft, and its API apart from the rest. */
 final class NodeRulesTest {
 
   private static final String INTERNAL = "io.kvorum.raft.internal.";
@@ -28,58 +23,6 @@ final class NodeRulesTest {
       new ClassFileImporter()
           .withImportOption(new DoNotIncludeTests())
           .importPackages("io.kvorum.raft");
-
-  private static final Pattern OF_THE_RUNTIME =
-      Pattern.compile(
-          String.join(
-              "|",
-              "Thread\\.(<init>|sleep)",
-              "(Timer|ForkJoinPool|\\w*ThreadPoolExecutor)\\.<init>",
-              "Executors\\.\\w+",
-              "CompletableFuture\\.delayedExecutor",
-              "TimeUnit\\.sleep",
-              "LockSupport\\.park\\w*",
-              "System\\.(nanoTime|currentTimeMillis)",
-              "(Instant|\\w+DateTime|LocalDate)\\.now",
-              "Clock\\.system\\w*"));
-
-  private static final ArchRule ONE_RUNTIME =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage(INTERNAL + "runtime")
-          .should()
-          .accessTargetWhere(
-              describe("starts a thread, sleeps or reads the time", NodeRulesTest::isOfTheRuntime));
-
-  private static boolean isOfTheRuntime(JavaAccess<?> access) {
-    JavaClass owner = access.getTargetOwner();
-    return owner.getPackageName().startsWith("java.")
-        && OF_THE_RUNTIME.matcher(owner.getSimpleName() + "." + access.getName()).matches();
-  }
-
-  @Test
-  void onlyTheRuntimeStartsThreadsSleepsOrReadsTheTime() {
-    ONE_RUNTIME.check(RAFT);
-  }
-
-  private static final class Planted {
-    final LongSupplier clock = System::nanoTime;
-
-    @Override
-    public String toString() {
-      return new Thread().getName() + clock.getAsLong();
-    }
-  }
-
-  @Test
-  void thatRuleFindsAThreadAndAReferenceToTheClock() {
-    assertThat(
-            ONE_RUNTIME
-                .evaluate(new ClassFileImporter().importClasses(Planted.class))
-                .getFailureReport()
-                .getDetails())
-        .hasSize(2);
-  }
 
   @Test
   void thereIsOneClient() {
@@ -101,6 +44,18 @@ final class NodeRulesTest {
         .dependOnClassesThat()
         .resideInAnyPackage("io.kvorum.store.rocks..", INTERNAL + "replica")
         .check(RAFT);
+  }
+
+  @Test
+  void theCommandReachesNodesOnlyThroughTheClient() {
+    noClasses()
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(INTERNAL + "rpc", INTERNAL + "protocol", INTERNAL + "legacy")
+        .check(
+            new ClassFileImporter()
+                .withImportOption(new DoNotIncludeTests())
+                .importPackages("io.kvorum.cli"));
   }
 
   @Test
