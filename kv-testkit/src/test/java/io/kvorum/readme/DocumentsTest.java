@@ -53,6 +53,20 @@ class DocumentsTest {
     assertThat(reached).containsAll(pages(ROOT));
   }
 
+  /** The version stands in pom.xml. The pages only quote it. */
+  @Test
+  void everyDependencyOnKvorumNamesTheVersionOfTheBuild() throws IOException {
+    Pattern dependency =
+        Pattern.compile(">io[.]kvorum</groupId>\\s*<artifactId>\\S+\\s*<version>([^<]+)<");
+    Set<String> quoted = new HashSet<>();
+    for (Path page : pages(ROOT)) {
+      dependency.matcher(Files.readString(page)).results().forEach(one -> quoted.add(one.group(1)));
+    }
+    assertThat(quoted).hasSize(1);
+    assertThat(Files.readString(ROOT.resolve("pom.xml")))
+        .contains("<revision>" + quoted.iterator().next() + "</revision>");
+  }
+
   @Test
   void aBrokenLinkIsFound() throws IOException {
     Path page = Files.writeString(folder.resolve("a.md"), "# One `two`, three\n\n## One\n## One\n");

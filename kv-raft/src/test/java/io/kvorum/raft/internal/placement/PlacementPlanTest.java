@@ -16,13 +16,22 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Runs the plan against a simulated cluster, in which steps fail and copies take their time. */
 final class PlacementPlanTest {
 
   private static final int REPLICAS = 3;
-  private static final long SEED = Long.getLong("kvorum.seed", 39);
+  private static final long SEED =
+      "random".equals(System.getProperty("kvorum.seed"))
+          ? new Random().nextLong()
+          : Long.getLong("kvorum.seed", 39);
+
+  @BeforeAll
+  static void printSeed() {
+    System.out.println("PlacementPlanTest: -Dkvorum.seed=" + SEED);
+  }
 
   @Test
   void aHundredNodesConvergeThroughGrowthLossAndDrains() {
