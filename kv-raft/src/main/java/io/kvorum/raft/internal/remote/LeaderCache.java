@@ -124,8 +124,41 @@ public final class LeaderCache {
     long last = polledNanos.get();
     if (now - last >= (known.leader() == null ? LEADERLESS_NANOS : FRESH_NANOS)
         && polledNanos.compareAndSet(last, now)) {
-      var unused = poll();
+      poll();
     }
+  }
+
+  /**
+   * Asks all nodes now. Completes with the first of them, in their order, that tells the members.
+   */
+  public CompletableFuture<Optional<Told>> askFirst() {
+    Set<String> all = nodes.get();
+    troubles.keySet().retainAll(all);
+    CompletableFuture<Optional<Told>> first = CompletableFuture.completedFuture(Optional.empty());
+    for (String node : all) {
+      CompletableFuture<Optional<Told>> answer = ask(node);
+      first =
+          first.thenCompose(
+              told -> told.isPresent() ? CompletableFuture.completedFuture(told) : answer);
+    }
+    return first;
+  }
+
+  /** Asks the members that a node has named. Completes with the leader; empty if none leads. */
+  public CompletableFuture<Optional<Told>> askLeader(PeerAnswer.Members named) {
+    CompletableFuture<Optional<Told>> leader = new CompletableFuture<>();
+    List<CompletableFuture<Boolean>> answers = new ArrayList<>();
+    for (GroupMember member : named.members().values()) {
+      answers.add(
+          ask(member.address())
+              .thenApply(told -> told.filter(one -> one.view().group().equals(named.group())))
+              .thenApply(
+                  told -> told.filter(Told::isOfLeader).isPresent() && leader.complete(told)));
+    }
+    CompletableFuture<Boolean> unused =
+        CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+            .thenApply(all -> leader.complete(Optional.empty()));
+    return leader;
   }
 
   private Known fresh() {
@@ -163,43 +196,16 @@ public final class LeaderCache {
     }
   }
 
-  /**
-   * Asks all nodes now. Completes with the first of them, in their order, that tells the members.
-   */
-  public CompletableFuture<Optional<Told>> askFirst() {
-    CompletableFuture<Optional<Told>> first = CompletableFuture.completedFuture(Optional.empty());
-    for (CompletableFuture<Optional<Told>> answer : poll()) {
-      first =
-          first.thenCompose(
-              told -> told.isPresent() ? CompletableFuture.completedFuture(told) : answer);
-    }
-    return first;
-  }
-
-  /** Asks the members that a node has named. Completes with the leader; empty if none leads. */
-  public CompletableFuture<Optional<Told>> askLeader(PeerAnswer.Members named) {
-    CompletableFuture<Optional<Told>> leader = new CompletableFuture<>();
-    List<CompletableFuture<Boolean>> answers = new ArrayList<>();
-    for (GroupMember member : named.members().values()) {
-      answers.add(
-          ask(member.address())
-              .thenApply(told -> told.filter(one -> one.view().group().equals(named.group())))
-              .thenApply(
-                  told -> told.filter(Told::isOfLeader).isPresent() && leader.complete(told)));
-    }
-    CompletableFuture<Boolean> unused =
-        CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-            .thenApply(all -> leader.complete(Optional.empty()));
-    return leader;
-  }
-
-  private List<CompletableFuture<Optional<Told>>> poll() {
+  /* A node has one question at a time, so a silent one holds up no other. */
+  private void poll() {
     Set<String> all = nodes.get();
     troubles.keySet().retainAll(all);
-    return all.stream().map(this::ask).toList();
+    for (String node : all) {
+      CompletableFuture<Optional<Told>> unused = ask(node);
+    }
   }
 
-  /* A node has one question at a time, so a silent one holds up no other. Bounded; never fails. */
+  /* The open question, or a new one. Bounded; never fails. */
   private CompletableFuture<Optional<Told>> ask(String node) {
     CompletableFuture<Optional<Told>> end = new CompletableFuture<>();
     CompletableFuture<Optional<Told>> earlier = unanswered.putIfAbsent(node, end);

@@ -54,7 +54,7 @@ final class Subscription implements Flow.Subscription, Runnable {
   // Of the turn.
   private Flow.@Nullable Subscriber<? super CommitEvent> subscriber; // null: it has ended
   private volatile @Nullable CompletableFuture<Long> waiting; // any thread may look
-  private @Nullable CompletableFuture<Void> alarm;
+  private @Nullable CompletableFuture<?> alarm;
 
   /**
    * @param whenApplied completes once there may be something to tell at or above a timestamp
@@ -255,13 +255,13 @@ final class Subscription implements Flow.Subscription, Runnable {
 
   /* At most one at a time: if it comes too early, the turn sets the next one. */
   private void setAlarm(long nanos) {
-    CompletableFuture<Void> set = alarm;
+    CompletableFuture<?> set = alarm;
     if (nanos == ProgressTimer.NOTHING || (set != null && !set.isDone())) {
       return;
     }
     set =
         Ticker.SYSTEM.completeOnTimeout(
-            new CompletableFuture<Void>(), null, nanos, TimeUnit.NANOSECONDS);
+            new CompletableFuture<Boolean>(), true, nanos, TimeUnit.NANOSECONDS);
     alarm = set;
     CompletableFuture<Void> unused = set.thenRun(this::wake);
   }
