@@ -3,6 +3,7 @@ package io.kvorum.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.testkit.process.JavaCommand;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,12 +75,11 @@ final class DemoTest {
     Files.write(
         file, IntStream.range(0, ENTRIES).mapToObj(i -> "key-" + i + "\tvalue " + i).toList());
     Path temporary = Files.createDirectories(dir.resolve("tmp"));
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.add("-Djava.io.tmpdir=" + temporary);
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Kv.class.getName()));
-    command.addAll(List.of("demo", "--file", file.toString()));
-    command.addAll(Arrays.asList(options));
+    List<String> arguments = new ArrayList<>(List.of("demo", "--file", file.toString()));
+    arguments.addAll(Arrays.asList(options));
+    List<String> command =
+        JavaCommand.of(
+            temporary, List.of("-XX:TieredStopAtLevel=1"), Kv.class.getName(), arguments);
     File out = dir.resolve("out").toFile();
     File err = dir.resolve("err").toFile();
     ProcessBuilder builder = new ProcessBuilder(command).redirectOutput(out).redirectError(err);

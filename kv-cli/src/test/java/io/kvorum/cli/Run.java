@@ -49,7 +49,11 @@ record Run(int code, String out, String err) {
   /** Its errors go to the file {@code err} of the folder. */
   static ProcessBuilder process(Path folder, String... arguments) {
     List<String> command =
-        JavaCommand.of(folder, List.of("-Xmx256m"), Kv.class.getName(), List.of(arguments));
+        JavaCommand.of(
+            folder,
+            List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"),
+            Kv.class.getName(),
+            List.of(arguments));
     return new ProcessBuilder(command).redirectError(folder.resolve("err").toFile());
   }
 }

@@ -32,7 +32,12 @@ class ReadmeTest {
     Path out = folder.resolve("out");
     Path errors = folder.resolve("errors");
     Process process =
-        new ProcessBuilder(JavaCommand.of(folder, List.of("-Xmx256m"), file.toString(), List.of()))
+        new ProcessBuilder(
+                JavaCommand.of(
+                    folder,
+                    List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"),
+                    file.toString(),
+                    List.of()))
             .directory(folder.toFile())
             .redirectOutput(out.toFile())
             .redirectError(errors.toFile())

@@ -39,7 +39,8 @@ public final class JavaCommand {
     }
     command.addAll(options);
     command.add("-Djava.io.tmpdir=" + temporary);
-    command.addAll(List.of("-cp", classPath(), mainClass));
+    command.addAll(ClassArchive.options(System.getenv(ClassArchive.FOLDER_ENV), classPath()));
+    command.add(mainClass);
     command.addAll(arguments);
     return command;
   }

@@ -3,9 +3,10 @@ package io.kvorum.raft.internal.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
+import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
@@ -30,24 +31,23 @@ final class NewestCommitsTest {
   void isNeverAheadOfWhatWasNewestAndSoonCatchesUp(@ForAll long seed) {
     Random random = new Random(seed);
     NewestCommits tested = new NewestCommits(RETENTION);
-    List<long[]> all = new ArrayList<>();
+    NavigableMap<Long, Long> all = new TreeMap<>();
     long nanos = random.nextLong() >> 8; // it may be below 0
     long commitTs = 1;
+    long first = 0;
     for (int i = 0; i < 1_000; i++) {
       nanos += random.nextInt(i % 100 < 50 ? 4 : 400);
       commitTs += random.nextInt(3);
-      all.add(new long[] {nanos, commitTs});
+      all.put(nanos, commitTs);
+      first = i == 0 ? commitTs : first;
       long told = tested.seen(nanos, commitTs);
-      assertThat(told).isLessThanOrEqualTo(newestAt(all, nanos - RETENTION));
-      assertThat(told).isGreaterThanOrEqualTo(newestAt(all, nanos - RETENTION - 420));
+      assertThat(told).isLessThanOrEqualTo(newestAt(all, first, nanos - RETENTION));
+      assertThat(told).isGreaterThanOrEqualTo(newestAt(all, first, nanos - RETENTION - 420));
     }
   }
 
-  private static long newestAt(List<long[]> all, long nanos) {
-    long newest = all.get(0)[1];
-    for (long[] seen : all) {
-      newest = seen[0] <= nanos ? seen[1] : newest;
-    }
-    return newest;
+  private static long newestAt(NavigableMap<Long, Long> all, long first, long nanos) {
+    Map.Entry<Long, Long> seen = all.floorEntry(nanos);
+    return seen == null ? first : seen.getValue();
   }
 }
