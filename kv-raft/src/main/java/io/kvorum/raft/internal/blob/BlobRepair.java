@@ -143,7 +143,7 @@ public final class BlobRepair implements AutoCloseable {
     try {
       step.run();
     } catch (IOException | RuntimeException e) {
-      LOG.debug("parts of large values are looked at again later", e);
+      Threads.report(e);
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.disk;
 
 import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Threads;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,13 +17,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Has all files of a node verified, one after the other, round after round. Thread-safe. */
 public final class Scrubber {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
   private static final long BYTES_PER_SECOND = 8L << 20;
 
   /** A shorter file costs the disk as much as one of this length. */
@@ -86,7 +84,7 @@ public final class Scrubber {
       }
       bytes = checks.isEmpty() ? 0 : checks.remove().getAsLong();
     } catch (IOException | RuntimeException e) { // a group has closed or stopped meanwhile
-      LOG.debug("files are verified in the next round", e);
+      Threads.report(e);
     }
     long nanos = (long) (1e9 * Math.max(bytes, LEAST_BYTES) / BYTES_PER_SECOND);
     roundNanos += nanos;

@@ -93,7 +93,7 @@ public final class Heartbeats implements AutoCloseable {
     try {
       send(all, replica);
     } catch (RuntimeException e) {
-      LOG.debug("no common heartbeats in this round", e);
+      Threads.report(e);
     }
   }
 

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.UnavailableException;
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -57,7 +57,7 @@ public final class CallThreads implements UserCode {
       ending.run();
       return;
     }
-    Map<CallThreads, List<Runnable>> gathered = new IdentityHashMap<>(1);
+    Map<CallThreads, List<Runnable>> gathered = new HashMap<>(2);
     GATHERED.set(gathered);
     try {
       ending.run();

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.KvException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -9,6 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes every thread of this module. All are daemons, and a task that throws is logged. Work that
@@ -16,6 +21,7 @@ import java.util.stream.Stream;
  */
 public final class Threads {
 
+  private static final Logger LOG = LoggerFactory.getLogger(Threads.class);
   private static final long IDLE_SECONDS = 10;
   private static final long YEAR_SECONDS = 365L * 24 * 3600;
 
@@ -88,5 +94,20 @@ public final class Threads {
   /** Sleeps so long. */
   public static void sleep(long millis) throws InterruptedException {
     Thread.sleep(millis);
+  }
+
+  /**
+   * Logs the failure of a step after which the loop of this thread goes on. That a replica is away,
+   * or a group has closed meanwhile, is no news.
+   */
+  public static void report(Exception failure) {
+    if (failure instanceof IOException
+        || failure instanceof UncheckedIOException
+        || failure instanceof KvException
+        || failure instanceof IllegalStateException) {
+      LOG.debug("a step is tried again later", failure);
+    } else {
+      TaskFailures.ALL.report(Thread.currentThread().getName(), failure);
+    }
   }
 }
