@@ -84,11 +84,17 @@ Commit(t, g) ==
      /\ at' = [at EXCEPT ![t][g] = ts]
      /\ part' = [part EXCEPT ![t][g] = "committed"]
 
-(* All parts were prepared. One that was aborted since makes no difference: the coordinator was aborted
-   before, and is not prepared any more. A transaction of one group needs no other step than this. *)
+(* The coordinator need not prepare: it may check its part in the step that decides. *)
+FitsAtOnce(t, g) ==
+  /\ part[t][g] = "unknown" \/ (part[t][g] = "aborted" /\ Wrong = "decides at once what was aborted")
+  /\ \/ Fits(t, g)
+     \/ Wrong = "decides at once without a check" /\ \A r \in Work[t].reads : start[t][r] # 0
+
+(* All other parts were prepared. One that was aborted since makes no difference: the coordinator was
+   aborted before, and remembers that. A transaction of one group needs no other step than this. *)
 Decide(t) ==
   LET g == Coordinator(t)
-  IN /\ IF Participants(t) = {} THEN part[t][g] = "unknown" /\ Fits(t, g) ELSE part[t][g] = "prepared"
+  IN /\ part[t][g] = "prepared" \/ FitsAtOnce(t, g)
      /\ \A p \in Participants(t) : part[t][p] \in {"prepared", "aborted"}
      /\ g \notin rests
      /\ Commit(t, g)
