@@ -8,8 +8,10 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.Absence;
 import io.kvorum.raft.internal.submit.LeaderRoute;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -26,7 +28,19 @@ public final class PlantedCommands {
    * @param faults makes one for each group of the node
    */
   public static void into(KvNode.Builder node, Supplier<UnaryOperator<Request>> faults) {
-    ((NodeBuilder) node).route(real -> new Changed(real, faults.get()));
+    into(node, faults, request -> CompletableFuture.completedFuture(true));
+  }
+
+  /**
+   * The same for leaders that may be slow.
+   *
+   * @param delay completes when the entry with a request may be proposed
+   */
+  public static void into(
+      KvNode.Builder node,
+      Supplier<UnaryOperator<Request>> faults,
+      Function<Request, CompletableFuture<?>> delay) {
+    ((NodeBuilder) node).route(real -> new Changed(real, faults.get(), delay));
   }
 
   /** A group that goes on taking writes of keys that it has handed over. */
@@ -43,7 +57,9 @@ public final class PlantedCommands {
     ((NodeBuilder) node).clock(() -> System.currentTimeMillis() - millis);
   }
 
-  private record Changed(LeaderRoute real, UnaryOperator<Request> fault) implements LeaderRoute {
+  private record Changed(
+      LeaderRoute real, UnaryOperator<Request> fault, Function<Request, CompletableFuture<?>> delay)
+      implements LeaderRoute {
 
     private Request change(Request request) {
       return request instanceof Request.Once once
@@ -57,9 +73,14 @@ public final class PlantedCommands {
 
     @Override
     public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
-      ByteString content =
-          Commands.of(
-              Commands.decode(command.getContent()).requests().stream().map(this::change).toList());
+      List<Request> requests =
+          Commands.decode(command.getContent()).requests().stream().map(this::change).toList();
+      return CompletableFuture.allOf(
+              requests.stream().map(delay).toArray(CompletableFuture<?>[]::new))
+          .thenCompose(due -> propose(command, Commands.of(requests)));
+    }
+
+    private CompletableFuture<RaftClientReply> propose(ProposalGate command, ByteString content) {
       return real.propose(
           new ProposalGate() {
             @Override

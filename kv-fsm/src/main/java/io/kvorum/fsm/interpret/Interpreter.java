@@ -30,6 +30,7 @@ public final class Interpreter {
   private final RaftBatch batch;
   private final Totals totals;
   private final DueRecords due;
+  private final Reservations reservations;
   private final Transactions transactions;
   private final Validation validation;
   private final Sessions sessions;
@@ -50,8 +51,9 @@ public final class Interpreter {
     Locks locks = new Locks(batch);
     this.commits = new CommitRecords(batch);
     this.shared = new SharedUploads(batch, commits);
-    this.transactions = new Transactions(batch, totals, locks, due, shared);
-    this.validation = new Validation(batch, totals, locks, transactions);
+    this.reservations = new Reservations(batch, totals);
+    this.transactions = new Transactions(batch, totals, locks, due, shared, reservations);
+    this.validation = new Validation(batch, totals, locks, transactions, reservations);
     this.sessions = new Sessions(batch, totals, due);
     this.handOvers = new HandOvers(batch, totals, locks, transactions);
     this.uploads = new Uploads(batch, totals, due, validation, handOvers, commits, shared);
@@ -75,6 +77,7 @@ public final class Interpreter {
    */
   public List<Outcome> interpret(LogPosition position, Command command, long upTo) {
     long hint = command.clockHint();
+    reservations.at(hint);
     if (!isWithin(command.requests().get(0), hint, upTo)) {
       return List.of();
     }
@@ -158,7 +161,7 @@ public final class Interpreter {
       } else if (request instanceof Request.Abort abort) {
         return transactions.abort(abort.id(), now);
       } else if (request instanceof Request.Settled settled) {
-        return transactions.settled(settled.id(), now);
+        return transactions.settled(settled.ids(), now);
       } else if (request instanceof Request.Routes routes) {
         return routes(routes, now);
       } else if (request instanceof Request.HandOver handOver) {
@@ -255,7 +258,8 @@ public final class Interpreter {
 
   private Outcome onePhase(Request.OnePhase onePhase, long now) {
     Outcome refusal = handOvers.ofTransaction(onePhase.transaction());
-    refusal = refusal == null ? validation.ofTransaction(onePhase.transaction(), now) : refusal;
+    refusal =
+        refusal == null ? validation.ofTransaction(onePhase.transaction(), false, now) : refusal;
     if (refusal == null) {
       TransactionRequest transaction = updates.resolve(onePhase.transaction(), now);
       shared.check(transaction);
@@ -282,7 +286,8 @@ public final class Interpreter {
       return new Outcome.StartTooOld(oldest);
     }
     Outcome refusal = handOvers.ofTransaction(checked);
-    refusal = refusal == null ? validation.ofTransaction(checked, now) : refusal;
+    refusal =
+        refusal == null ? validation.ofTransaction(checked, !prepare.decides(), now) : refusal;
     if (refusal != null) {
       return refusal;
     }
@@ -291,10 +296,15 @@ public final class Interpreter {
     }
     TransactionRequest transaction = updates.resolve(prepare.transaction(), now);
     shared.check(transaction);
-    long lifeMillis = prepare.isOfSeveral() ? validation.lifeMillis(transaction, now) : 0;
+    long lifeMillis =
+        prepare.isOfSeveral() && !prepare.decides() ? validation.lifeMillis(transaction, now) : 0;
     return transactions.prepare(
         new Request.Prepare(
-            prepare.id(), transaction, prepare.lockMillis(), prepare.participants()),
+            prepare.id(),
+            transaction,
+            prepare.lockMillis(),
+            prepare.participants(),
+            prepare.decideBefore()),
         lifeMillis,
         now);
   }

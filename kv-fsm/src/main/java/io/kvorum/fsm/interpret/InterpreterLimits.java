@@ -48,6 +48,21 @@ public final class InterpreterLimits {
   /** Most transactions that are prepared at the same time. */
   public static final int PREPARED_TRANSACTIONS = 1_024;
 
+  /** How long a reservation lasts after the request that has made or renewed it. */
+  public static final long RESERVATION_MILLIS = 1_000;
+
+  /** A lock that is older waits for a group or node that is away: nothing is reserved behind it. */
+  public static final long STUCK_MILLIS = 2_000;
+
+  /** Most reservations of a group. */
+  public static final int RESERVATIONS = 64;
+
+  /** Most keys and ranges of one reservation. */
+  public static final int RESERVED_RANGES = 32;
+
+  /** A longer key is reserved together with all keys that begin with the same so many bytes. */
+  public static final int RESERVED_KEY_BYTES = 128;
+
   /** Most bytes of the catalog of routes. */
   public static final int ROUTES_BYTES = 1 << 20;
 

@@ -15,6 +15,7 @@ final class RecordKeys {
   static final byte READ_LOCK = 'L';
   static final byte RANGE_LOCK = 'R';
   static final byte DUE = 'T';
+  static final byte RESERVATIONS = 'W';
   static final byte ATTACHMENT = 'a';
   static final byte TOTALS = 'c';
   static final byte LEVEL = 'f';
@@ -106,6 +107,10 @@ final class RecordKeys {
 
   static byte[] placement() {
     return new byte[] {PLACEMENT};
+  }
+
+  static byte[] reservations() {
+    return new byte[] {RESERVATIONS};
   }
 
   static byte[] holdings() {

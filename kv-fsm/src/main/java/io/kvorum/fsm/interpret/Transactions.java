@@ -4,6 +4,7 @@ package io.kvorum.fsm.interpret;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
@@ -25,13 +26,21 @@ final class Transactions {
   private final Locks locks;
   private final DueRecords due;
   private final SharedUploads shared;
+  private final Reservations reservations;
 
-  Transactions(RaftBatch batch, Totals totals, Locks locks, DueRecords due, SharedUploads shared) {
+  Transactions(
+      RaftBatch batch,
+      Totals totals,
+      Locks locks,
+      DueRecords due,
+      SharedUploads shared,
+      Reservations reservations) {
     this.batch = batch;
     this.totals = totals;
     this.locks = locks;
     this.due = due;
     this.shared = shared;
+    this.reservations = reservations;
   }
 
   // ---- requests ------------------------------------------------------------------------------
@@ -50,11 +59,14 @@ final class Transactions {
   }
 
   /**
-   * Takes the locks of a transaction that has passed every check.
+   * Takes the locks of a transaction that has passed every check, or decides it at once.
    *
    * @param lifeMillis as {@link Outcome.Prepared} says
    */
   Outcome prepare(Request.Prepare prepare, long lifeMillis, long now) {
+    if (prepare.decides() && now >= prepare.decideBefore()) {
+      return abort(prepare.id(), now);
+    }
     if (!prepare.participants().isEmpty()) {
       if (totals.unsettled() >= InterpreterLimits.PREPARED_TRANSACTIONS) {
         return PreparedLimit.ofUnsettled(totals.unsettled());
@@ -62,9 +74,14 @@ final class Transactions {
       batch.putRecord(RecordKeys.unsettled(prepare.id()), NOTHING);
       totals.addUnsettled(1);
     }
+    shared.keep(prepare.transaction());
+    if (prepare.decides()) {
+      write(prepare, now);
+      remember(prepare.id(), new TransactionState.Ended(true, now, prepare.participants()));
+      return new Outcome.Committed(now);
+    }
     long expireAt = prepare.lockMillis() == 0 ? 0 : LogTime.after(now, prepare.lockMillis());
     locks.lock(prepare);
-    shared.keep(prepare.transaction());
     put(prepare.id(), new TransactionState.Prepared(now, expireAt, lifeMillis, prepare));
     totals.addPrepared(1);
     if (expireAt != 0) {
@@ -83,13 +100,18 @@ final class Transactions {
       return finished(state);
     }
     // Its locks have kept everything as it was when it was prepared, so no conflict is possible.
-    shared.write(prepared.prepare().transaction(), now);
+    write(prepared.prepare(), now);
+    reservations.end(prepared.prepare().transaction().priority().since());
+    finish(prepared, true, now);
+    return new Outcome.Committed(now);
+  }
+
+  private void write(Request.Prepare prepare, long now) {
+    shared.write(prepare.transaction(), now);
     batch.advanceTo(now);
     if (FeatureLevel.of(batch) >= Request.GROUPS_LEVEL) {
       totals.phaseTwo(now);
     }
-    finish(prepared, true, now);
-    return new Outcome.Committed(now);
   }
 
   Outcome decide(Request.Decide decide, long now) {
@@ -97,6 +119,9 @@ final class Transactions {
   }
 
   Outcome abort(TransactionId id, long now) {
+    if (Priority.isReservation(id)) {
+      reservations.end(id.low());
+    }
     TransactionState state = stateAt(id, now);
     if (state instanceof TransactionState.Prepared prepared) {
       finish(prepared, false, now);
@@ -109,12 +134,14 @@ final class Transactions {
     return new Outcome.Aborted(now);
   }
 
-  /** From now on the end of the transaction is remembered for as long as any other's. */
-  Outcome settled(TransactionId id, long now) {
-    if (stateAt(id, now) instanceof TransactionState.Ended ended
-        && !ended.participants().isEmpty()) {
-      forgetUnsettled(id);
-      remember(id, new TransactionState.Ended(ended.isCommitted(), ended.ts(), List.of()));
+  /** From now on the ends of the transactions are remembered for as long as any other's. */
+  Outcome settled(List<TransactionId> ids, long now) {
+    for (TransactionId id : ids) {
+      if (stateAt(id, now) instanceof TransactionState.Ended ended
+          && !ended.participants().isEmpty()) {
+        forgetUnsettled(id);
+        remember(id, new TransactionState.Ended(ended.isCommitted(), ended.ts(), List.of()));
+      }
     }
     batch.advanceTo(now);
     return new Outcome.Committed(now);
@@ -135,6 +162,12 @@ final class Transactions {
       }
     }
     return null;
+  }
+
+  /** Whether the holder of a lock that was just met has been prepared for too long. */
+  boolean isStuck(TransactionId holder, long now) {
+    return stateAt(holder, now) instanceof TransactionState.Prepared prepared
+        && LogTime.after(prepared.preparedTs(), InterpreterLimits.STUCK_MILLIS) <= now;
   }
 
   // ---- time ----------------------------------------------------------------------------------

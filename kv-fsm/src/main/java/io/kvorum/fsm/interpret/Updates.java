@@ -96,7 +96,8 @@ final class Updates {
     List<byte[]> readKeys = new ArrayList<>(transaction.readKeys());
     transaction.updates().forEach(update -> readKeys.add(update.key()));
     return new TransactionRequest(
-        now - 1, effect.mutations(), readKeys, transaction.readRanges(), transaction.copies());
+            now - 1, effect.mutations(), readKeys, transaction.readRanges(), transaction.copies())
+        .with(transaction.priority());
   }
 
   /* Null: it is a large value. */

@@ -9,36 +9,61 @@ import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.TransactionRequest;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Whether what is asked for may happen now: conflicts with what was written, and locks. */
+/** Whether what is asked for may happen now: conflicts, locks and reservations. */
 final class Validation {
 
   private final RaftBatch batch;
   private final Totals totals;
   private final Locks locks;
   private final Transactions transactions;
+  private final Reservations reservations;
 
-  Validation(RaftBatch batch, Totals totals, Locks locks, Transactions transactions) {
+  Validation(
+      RaftBatch batch,
+      Totals totals,
+      Locks locks,
+      Transactions transactions,
+      Reservations reservations) {
     this.batch = batch;
     this.totals = totals;
     this.locks = locks;
     this.transactions = transactions;
+    this.reservations = reservations;
   }
 
   /** The refusal of writes that check nothing but locks; null: they may happen. */
   @Nullable Outcome ofWrites(List<Mutation> mutations, long now) {
-    if (totals.prepared() == 0) {
-      return null;
+    Outcome refusal = null;
+    if (totals.prepared() > 0) {
+      refusal = conflict(mutations, List.of(), now, now); // a bad key has no lock
+      refusal = refusal == null ? lockOnWrites(mutations, now) : refusal;
     }
-    Outcome conflict = conflict(mutations, List.of(), now, now); // a bad key has no lock
-    return conflict == null ? lockOnWrites(mutations, now) : conflict;
+    if (refusal instanceof Outcome.Locked locked) {
+      waits(KeyRange.only(locked.key()), locked, now);
+    } else if (refusal == null) {
+      reservations.passed(mutations);
+    }
+    return refusal;
   }
 
-  /** Whether a prepared transaction keeps writes of this valid key out. */
+  /** Whether a prepared transaction keeps out the write of this valid key, which then waits. */
   boolean isLocked(byte[] key, long now) {
-    return totals.prepared() > 0 && transactions.lockMet(() -> locks.onWrite(key), now) != null;
+    if (totals.prepared() > 0
+        && transactions.lockMet(() -> locks.onWrite(key), now) instanceof Outcome.Locked locked) {
+      waits(KeyRange.only(key), locked, now);
+      return true;
+    }
+    reservations.passed(KeyRange.only(key));
+    return false;
+  }
+
+  /* Behind a lock that is stuck, a reservation would only keep others from further keys. */
+  private void waits(KeyRange keys, Outcome.Locked locked, long now) {
+    if (!transactions.isStuck(locked.holder(), now)) {
+      reservations.reserve(keys);
+    }
   }
 
   /** The refusal of a write to any key of the range; null: it may happen. */
@@ -48,23 +73,23 @@ final class Validation {
 
   /** The refusal of a prefix delete; null: it may happen. */
   @Nullable Outcome ofDeletePrefix(byte[] prefix, byte @Nullable [] excluded, long now) {
-    if (totals.prepared() == 0) {
-      return null;
-    }
     for (KeyRange range : Ranges.ofPrefix(prefix, excluded)) {
-      Outcome locked = ofWriteRange(range, now);
-      if (locked != null) {
+      if (totals.prepared() > 0 && ofWriteRange(range, now) instanceof Outcome.Locked locked) {
+        waits(KeyRange.prefix(prefix), locked, now);
         return locked;
       }
     }
+    reservations.passed(KeyRange.prefix(prefix));
     return null;
   }
 
   /**
    * The refusal of a transaction that would take effect now; null: everything it has read is as it
    * was at its start, and will stay so for as long as it takes.
+   *
+   * @param takesLocks whether it is to stay prepared; if not, it commits with this request
    */
-  @Nullable Outcome ofTransaction(TransactionRequest transaction, long now) {
+  @Nullable Outcome ofTransaction(TransactionRequest transaction, boolean takesLocks, long now) {
     InterpreterLimits.check(transaction);
     long startTs = transaction.startTs();
     if (startTs >= now) {
@@ -78,12 +103,27 @@ final class Validation {
     if (startTs < batch.minRetainedTs()) {
       return new Outcome.StartTooOld(batch.minRetainedTs());
     }
-    Outcome conflict = conflict(transaction, now);
-    if (conflict != null) {
+    Outcome refusal = conflict(transaction, now);
+    if (refusal != null) {
       batch.advanceTo(now); // or the next start would find live what has expired by now
-      return conflict;
+    } else if (totals.prepared() > 0) {
+      refusal = lockOn(transaction, now);
     }
-    return totals.prepared() == 0 ? null : lockOn(transaction, now);
+    Outcome reserved = reservations.meet(transaction, takesLocks);
+    refusal = reserved == null ? refusal : reserved;
+    if (refusal == null && !takesLocks) {
+      reservations.end(transaction.priority().since());
+    } else {
+      reservations.reserve(transaction, keyOf(refusal));
+    }
+    return refusal;
+  }
+
+  private static byte @Nullable [] keyOf(@Nullable Outcome refusal) {
+    if (refusal instanceof Outcome.Conflict conflict) {
+      return conflict.key();
+    }
+    return refusal instanceof Outcome.Locked locked ? locked.key() : null;
   }
 
   /**
@@ -92,15 +132,21 @@ final class Validation {
    */
   long lifeMillis(TransactionRequest transaction, long now) {
     long millis = InterpreterLimits.LIFE_MILLIS;
-    while (millis > 0 && isOver(transaction, LogTime.after(now, millis))) {
+    while (millis > 0 && isOver(transaction, now, LogTime.after(now, millis))) {
       millis /= 2;
     }
     return millis;
   }
 
-  private boolean isOver(TransactionRequest transaction, long then) {
-    return Stream.concat(
-            transaction.readRanges().stream(), transaction.readKeys().stream().map(KeyRange::only))
+  /* A single key needs no walk. It may be an assumed write, whose version is above the start. */
+  private boolean isOver(TransactionRequest transaction, long now, long then) {
+    for (byte[] key : transaction.readKeys()) {
+      long expireAt = batch.expiryAt(key, now);
+      if (expireAt != 0 && expireAt <= then) {
+        return true;
+      }
+    }
+    return transaction.readRanges().stream()
         .anyMatch(range -> changed(range, transaction.startTs(), then) != null);
   }
 

@@ -49,6 +49,23 @@
  * refused: it writes at its own time. A read at a timestamp needs to look at no lock, because a
  * commit that comes later is above everything that could be read.
  *
+ * <p><b>Reservations.</b> From level 3 on, a group with holdings keeps keys for the requests that
+ * wait for them. A reservation refuses a transaction with {@code Locked}, in the place of any
+ * conflict or lock, and names itself as in {@link io.kvorum.fsm.wire.Priority}. It never refuses a
+ * request that is no transaction. It ends {@value
+ * io.kvorum.fsm.interpret.InterpreterLimits#RESERVATION_MILLIS} ms after it was last asked for, by
+ * the clock hints of the entries.
+ *
+ * <ul>
+ *   <li>A write that is no transaction reserves the key or prefix for which it meets a lock, unless
+ *       the lock is {@link io.kvorum.fsm.interpret.InterpreterLimits#STUCK_MILLIS} old. No {@code
+ *       Prepare} takes a new lock there until such a write has passed.
+ *   <li>A transaction whose priority asks for it reserves what it reads and writes, whether it is
+ *       refused or prepared. A younger transaction writes none of these keys, and takes no lock on
+ *       those that the older one writes. The commit of the older one ends that, and so does an
+ *       {@code Abort} of the reservation. The abort of one of its runs does not.
+ * </ul>
+ *
  * <p><b>Ends.</b> {@code Commit} and {@code Abort} may be repeated and then say {@code
  * AlreadyCommitted} or {@code AlreadyAborted}, as does a {@code Prepare} that comes too late. A
  * {@code Commit} without a {@code Prepare} is {@code NotPrepared}. An {@code Abort} without one
@@ -69,7 +86,9 @@
  *
  * <p>What was read may expire after the {@code Prepare}. So each group tells for how long, at
  * least, it will not; {@code Decide} is a {@code Commit} in the deciding group before a time, and
- * an {@code Abort} from that time on.
+ * an {@code Abort} from that time on. From level 3 on, the {@code Prepare} of the deciding group
+ * may come last and carry that time. If it passes all checks, it then decides in the same way,
+ * without a lock.
  *
  * <p>Whoever reads in several groups must not see the part of one group without that of another. So
  * {@code lastPhaseTwo} tells when a {@code Commit} was last carried out, from feature level 2 on.
@@ -179,6 +198,7 @@
  *   'L' userKey                        -> id...                       read lock
  *   'R' id u32 ordinal                 -> bound bound                 range lock
  *   'T' u64 dueTs record's key         -> nothing                     to be looked at: l n p s u x
+ *   'W'                                -> reservation+                the oldest first
  *   'a' userKey                        -> lease entry u64 commitTs u32 permits     attachment
  *   'c'                                -> u32 sessions u32 prepared u64 nextDue u32 openUploads
  *                                         [u32 unsettled u64 lastPhaseTwo]        absent: 0
@@ -208,6 +228,7 @@
  *   id, lease, entry := u64 high u64 low
  *   bound := u32 length bytes | u32 -1                                none
  *   part  := u8 state u64 since u64 move bound bound                  state: as they are declared
+ *   reservation := u64 since u64 hint u8 count (u8 isWritten bound bound)*   since 0: no transaction
  *   history := id u8 isFork u64 term u64 index u64 parentTs u64 beginTs u64 foundedTs
  *
  *   commit  := varint (commitTs - that of the commit before, or itself) varint changes  change*

@@ -43,6 +43,14 @@ public sealed interface Request {
   /** From this level on, a {@link Prepare} may start at {@link TransactionRequest#BLIND}. */
   int BLIND_LEVEL = 3;
 
+  /**
+   * From this level on a transaction may have a {@link Priority}, and waiting writes reserve keys.
+   */
+  int PRIORITY_LEVEL = 3;
+
+  /** From this level on a {@link Prepare} may decide, and a {@link Settled} may name several. */
+  int SHORT_COMMIT_LEVEL = 3;
+
   /** From this level on there is a catalog of placement, and learners may stay learners. */
   int PLACEMENT_LEVEL = 3;
 
@@ -63,6 +71,9 @@ public sealed interface Request {
     }
     if (!transaction.assumed().isEmpty()) {
       return ASSUMED_LEVEL;
+    }
+    if (transaction.priority().since() != 0) {
+      return PRIORITY_LEVEL;
     }
     return transaction.copies().isEmpty() ? levelOf(transaction.mutations()) : PARTS_LEVEL;
   }
@@ -137,13 +148,28 @@ public sealed interface Request {
    * @param participants of a transaction that this group decides, the {@link
    *     TransactionId#decidedBy} of the other groups that it has parts in: its end is remembered
    *     until {@link Settled}
+   * @param decideBefore if all participants are prepared: the same request then does what {@link
+   *     Decide} does with this timestamp, and takes no lock. 0: it only prepares
    */
   record Prepare(
-      TransactionId id, TransactionRequest transaction, long lockMillis, List<Long> participants)
+      TransactionId id,
+      TransactionRequest transaction,
+      long lockMillis,
+      List<Long> participants,
+      long decideBefore)
       implements Request {
 
     public Prepare {
       participants = List.copyOf(participants);
+    }
+
+    /** One that only prepares. */
+    public Prepare(
+        TransactionId id,
+        TransactionRequest transaction,
+        long lockMillis,
+        List<Long> participants) {
+      this(id, transaction, lockMillis, participants, 0);
     }
 
     /** One of this group alone, or one that another group decides. */
@@ -154,17 +180,22 @@ public sealed interface Request {
     @Override
     public int level() {
       return Math.max(
-          isBlind() ? BLIND_LEVEL : isOfSeveral() ? GROUPS_LEVEL : 1, levelOf(transaction));
+          decides()
+              ? SHORT_COMMIT_LEVEL
+              : isBlind() ? BLIND_LEVEL : isOfSeveral() ? GROUPS_LEVEL : 1,
+          levelOf(transaction));
     }
 
-    /** Whether it is a part of a write over several groups that has read nothing. */
+    /** Whether it ends the transaction, too. */
+    public boolean decides() {
+      return decideBefore != 0;
+    }
+
+    /** Whether it is a part of a transaction over several groups that has read nothing here. */
     public boolean isBlind() {
       return isOfSeveral()
           && transaction.startTs() == TransactionRequest.BLIND
-          && transaction.readKeys().isEmpty()
-          && transaction.readRanges().isEmpty()
-          && transaction.copies().isEmpty()
-          && transaction.assumed().isEmpty();
+          && transaction.readsNothing();
     }
 
     /** Whether the transaction has parts in other groups. */
@@ -193,12 +224,25 @@ public sealed interface Request {
   /** Give up a transaction, prepared or not; a {@link Prepare} that comes later is refused. */
   record Abort(TransactionId id) implements Request {}
 
-  /** All participants of a transaction that this group has decided have heard how it ended. */
-  record Settled(TransactionId id) implements Request {
+  /**
+   * All participants of some transactions that this group has decided have heard how they ended.
+   *
+   * @param ids at least one
+   */
+  record Settled(List<TransactionId> ids) implements Request {
+
+    public Settled {
+      ids = List.copyOf(ids);
+    }
+
+    /** Of one transaction. */
+    public Settled(TransactionId id) {
+      this(List.of(id));
+    }
 
     @Override
     public int level() {
-      return GROUPS_LEVEL;
+      return ids.size() == 1 ? GROUPS_LEVEL : SHORT_COMMIT_LEVEL;
     }
   }
 

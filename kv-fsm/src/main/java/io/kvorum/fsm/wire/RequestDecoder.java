@@ -99,6 +99,12 @@ final class RequestDecoder {
       }
       case ABORT -> new Request.Abort(toId(request.getAbort()));
       case SETTLED -> new Request.Settled(toId(request.getSettled()));
+      case ALL_SETTLED -> {
+        checkKnown(request.getAllSettled(), "list of transactions");
+        checkKnown(request.getAllSettled().getIdsCount() > 1, "list of transactions");
+        yield new Request.Settled(
+            request.getAllSettled().getIdsList().stream().map(RequestDecoder::toId).toList());
+      }
       case ROUTES -> {
         checkKnown(request.getRoutes(), "routes");
         yield new Request.Routes(
@@ -227,11 +233,13 @@ final class RequestDecoder {
 
   static Request.Prepare toPrepare(PrepareProto prepare) {
     checkKnown(prepare, "prepare");
+    checkKnown(prepare.getDecideBefore() == 0 || prepare.getParticipantsCount() > 0, "prepare");
     return new Request.Prepare(
         toId(prepare.getId()),
         toTransaction(prepare.getTransaction()),
         prepare.getLockMillis(),
-        prepare.getParticipantsList());
+        prepare.getParticipantsList(),
+        prepare.getDecideBefore());
   }
 
   static TransactionId toId(TransactionIdProto id) {
@@ -241,6 +249,8 @@ final class RequestDecoder {
 
   private static TransactionRequest toTransaction(TransactionProto transaction) {
     checkKnown(transaction, "transaction");
+    long since = transaction.getSince();
+    checkKnown(since > 0 || (since == 0 && !transaction.getReserves()), "priority");
     List<byte[]> readKeys = new ArrayList<>(transaction.getReadKeysCount());
     for (ByteString key : transaction.getReadKeysList()) {
       readKeys.add(key.toByteArray());
@@ -252,7 +262,8 @@ final class RequestDecoder {
         toRanges(transaction.getReadRangesList()),
         toCopies(transaction.getCopiesList()),
         toUpdates(transaction.getUpdatesList()),
-        toMutations(transaction.getAssumedList()));
+        toMutations(transaction.getAssumedList()),
+        new Priority(since, transaction.getReserves()));
   }
 
   private static List<LargeCopy> toCopies(List<LargeCopyProto> protos) {

@@ -23,6 +23,7 @@ import io.kvorum.fsm.wire.WireProto.RoutesProto;
 import io.kvorum.fsm.wire.WireProto.SessionProto;
 import io.kvorum.fsm.wire.WireProto.StagedProto;
 import io.kvorum.fsm.wire.WireProto.TransactionIdProto;
+import io.kvorum.fsm.wire.WireProto.TransactionIdsProto;
 import io.kvorum.fsm.wire.WireProto.TransactionProto;
 import io.kvorum.fsm.wire.WireProto.UpdateProto;
 import io.kvorum.fsm.wire.WireProto.UploadPartsProto;
@@ -65,8 +66,12 @@ final class RequestEncoder {
           DecideProto.newBuilder().setId(toProto(decide.id())).setBefore(decide.before()));
     } else if (inner instanceof Request.Abort abort) {
       proto.setAbort(toProto(abort.id()));
+    } else if (inner instanceof Request.Settled settled && settled.ids().size() == 1) {
+      proto.setSettled(toProto(settled.ids().get(0)));
     } else if (inner instanceof Request.Settled settled) {
-      proto.setSettled(toProto(settled.id()));
+      TransactionIdsProto.Builder ids = TransactionIdsProto.newBuilder();
+      settled.ids().forEach(id -> ids.addIds(toProto(id)));
+      proto.setAllSettled(ids);
     } else if (inner instanceof Request.Routes routes) {
       proto.setRoutes(
           RoutesProto.newBuilder()
@@ -199,6 +204,7 @@ final class RequestEncoder {
         .setTransaction(toProto(prepare.transaction()))
         .setLockMillis(prepare.lockMillis())
         .addAllParticipants(prepare.participants())
+        .setDecideBefore(prepare.decideBefore())
         .build();
   }
 
@@ -208,7 +214,10 @@ final class RequestEncoder {
 
   private static TransactionProto toProto(TransactionRequest transaction) {
     TransactionProto.Builder proto =
-        TransactionProto.newBuilder().setStartTs(transaction.startTs());
+        TransactionProto.newBuilder()
+            .setStartTs(transaction.startTs())
+            .setSince(transaction.priority().since())
+            .setReserves(transaction.priority().reserves());
     for (Mutation mutation : transaction.mutations()) {
       proto.addMutations(toProto(mutation));
     }

@@ -21,6 +21,7 @@ import java.util.Objects;
  *     mutation
  * @param assumed writes of other transactions that it has read instead of its snapshot; their keys
  *     are among the read keys
+ * @param priority its rank among the transactions that want the same keys
  */
 public record TransactionRequest(
     long startTs,
@@ -29,7 +30,8 @@ public record TransactionRequest(
     List<KeyRange> readRanges,
     List<LargeCopy> copies,
     List<Update> updates,
-    List<Mutation> assumed) {
+    List<Mutation> assumed,
+    Priority priority) {
 
   /** The start of a prepare that has read nothing: it checks no versions, only locks. */
   public static final long BLIND = Long.MAX_VALUE;
@@ -41,6 +43,18 @@ public record TransactionRequest(
     copies = List.copyOf(copies);
     updates = List.copyOf(updates);
     assumed = List.copyOf(assumed);
+  }
+
+  /** One without a priority. */
+  public TransactionRequest(
+      long startTs,
+      List<Mutation> mutations,
+      List<byte[]> readKeys,
+      List<KeyRange> readRanges,
+      List<LargeCopy> copies,
+      List<Update> updates,
+      List<Mutation> assumed) {
+    this(startTs, mutations, readKeys, readRanges, copies, updates, assumed, Priority.NONE);
   }
 
   /** One that assumes nothing. */
@@ -72,12 +86,30 @@ public record TransactionRequest(
 
   /** The same with another start. */
   public TransactionRequest startingAt(long ts) {
-    return new TransactionRequest(ts, mutations, readKeys, readRanges, copies, updates, assumed);
+    return new TransactionRequest(
+        ts, mutations, readKeys, readRanges, copies, updates, assumed, priority);
+  }
+
+  /** The same with another priority. */
+  public TransactionRequest with(Priority other) {
+    return new TransactionRequest(
+        startTs, mutations, readKeys, readRanges, copies, updates, assumed, other);
+  }
+
+  /** Whether it has learned nothing of the store. */
+  public boolean readsNothing() {
+    return readKeys.isEmpty() && readRanges.isEmpty() && copies.isEmpty() && assumed.isEmpty();
+  }
+
+  /** Whether it changes no key. */
+  public boolean writesNothing() {
+    return mutations.isEmpty() && updates.isEmpty();
   }
 
   /** The same on top of the writes of others, with these mutations and read keys. */
   public TransactionRequest assuming(List<Mutation> writes, List<Mutation> own, List<byte[]> read) {
-    return new TransactionRequest(startTs, own, read, readRanges, copies, updates, writes);
+    return new TransactionRequest(
+        startTs, own, read, readRanges, copies, updates, writes, priority);
   }
 
   @Override
@@ -89,13 +121,14 @@ public record TransactionRequest(
         && readRanges.equals(other.readRanges)
         && copies.equals(other.copies)
         && updates.equals(other.updates)
-        && assumed.equals(other.assumed);
+        && assumed.equals(other.assumed)
+        && priority.equals(other.priority);
   }
 
   @Override
   public int hashCode() {
     return Objects.hash(
-        startTs, mutations, byContent(readKeys), readRanges, copies, updates, assumed);
+        startTs, mutations, byContent(readKeys), readRanges, copies, updates, assumed, priority);
   }
 
   private static List<ByteBuffer> byContent(List<byte[]> keys) {

@@ -12,8 +12,9 @@
  *   body         = Write { mutation..., update... }         all at one commit timestamp
  *                | DeletePrefix { prefix, exclude_prefix? }
  *                | OnePhase { transaction }
- *                | Prepare { id, transaction, lock_millis, participant... }
+ *                | Prepare { id, transaction, lock_millis, participant..., decide_before? }
  *                                                           0: until committed or aborted
+ *                                                           decide_before: since version 3
  *                | Commit { id } | Abort { id }
  *                | OpenSession { millis } | KeepAlive { session } | CloseSession { session }
  *                | Watermark { min_retained_ts }
@@ -30,7 +31,7 @@
  *                | Staged { upload, length, ofMove }         since version 3
  *                | Lease { lease, sequence, acknowledged, millis, owner, step..., ends }
  *                                                           since version 3
- *                | Settled { id }                           since version 2
+ *                | Settled { id... }                        since version 2; several: version 3
  *                | Decide { id, before }                    since version 2
  *                | Routes { replaced, content }             since version 2
  *                | HandOver { step, range..., move, after }               since version 2
@@ -38,7 +39,7 @@
  *   once         = session, sequence, acknowledged_below    0: nothing is said
  *   next         = skipped, acknowledged_more               see below
  *   transaction  = start_ts, mutation..., read_key..., read_range(start?, end?)..., update...,
- *                  assumed mutation...                      assumed: since version 3
+ *                  assumed mutation..., since?, reserves?   these three: since version 3
  *   step         = entry, acquire | keep | release | announce | withdraw
  *   part         = sha256(32) length(u32)                   bytes beside the log
  *   id           = high, low                                128 bits, made by who begins it; high

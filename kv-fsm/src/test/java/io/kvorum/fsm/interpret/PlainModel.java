@@ -210,7 +210,7 @@ final class PlainModel {
       return end(abort.id(), false, now);
     } else if (request instanceof Request.Settled settled) {
       finished.computeIfPresent(
-          settled.id(), (id, end) -> new Finished(end.committed, end.ts, true));
+          settled.ids().get(0), (id, end) -> new Finished(end.committed, end.ts, true));
       return committed(now);
     } else if (request instanceof Request.Routes routes) {
       last = now;

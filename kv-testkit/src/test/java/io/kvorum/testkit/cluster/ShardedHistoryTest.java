@@ -12,6 +12,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Routes;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.PlantedCommands;
@@ -185,6 +186,25 @@ class ShardedHistoryTest {
           };
         };
     assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
+  }
+
+  /** A coordinator that decides without a prepare, and without a look at what was read. */
+  @Test
+  @Tag("slow")
+  void aDecisionWithoutACheckIsFound() throws Exception {
+    planted = () -> ShardedHistoryTest::unchecked;
+    assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
+  }
+
+  private static Request unchecked(Request request) {
+    if (!(request instanceof Request.Prepare prepare) || !prepare.decides()) {
+      return request;
+    }
+    TransactionRequest blind =
+        new TransactionRequest(
+            TransactionRequest.BLIND, prepare.transaction().mutations(), List.of(), List.of());
+    return new Request.Prepare(
+        prepare.id(), blind, prepare.lockMillis(), prepare.participants(), prepare.decideBefore());
   }
 
   /** Logs that are not brought to the timestamp of a read over all groups. */

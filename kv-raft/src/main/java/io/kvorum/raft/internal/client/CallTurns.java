@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.Turns;
 import io.kvorum.raft.internal.txn.OpenTransaction;
 import io.kvorum.raft.internal.txn.TransactionView;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -20,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -28,6 +30,10 @@ import org.jspecify.annotations.Nullable;
  * is one that a serial order gives. At the commit they are taken out again and travel as assumed
  * writes. Such a run counts only if it commits: whatever else it returns or throws is dropped, and
  * the body runs again on committed state.
+ *
+ * A run over several groups hands its writes on when it is decided. The next prepare then travels
+ * right behind the commit that frees the locks. A call gets only the pending writes of the groups that
+ * its last run has touched, and none if that run has read nothing.
  */
 
 /** The turns of one call of transact, see {@link Turns}. Used by one thread at a time. */
@@ -44,7 +50,9 @@ final class CallTurns<S, V extends TransactionView> {
   private volatile @Nullable Queued queued;
   private volatile boolean isGivenUp;
   private Turns.@Nullable Pending pending;
-  private List<Mutation> inherited = List.of();
+  private final IdentityHashMap<OpenTransaction, List<Mutation>> inherited =
+      new IdentityHashMap<>();
+
   private boolean takesPending = true;
   private boolean isTooSlow;
 
@@ -107,6 +115,7 @@ final class CallTurns<S, V extends TransactionView> {
    */
   CompletableFuture<@Nullable S> await(byte @Nullable [] key, V last) {
     Queued before = queued;
+    boolean wasOnPending = isOnPending();
     pending = null;
     if (key == null || isTooSlow) {
       leave();
@@ -114,8 +123,16 @@ final class CallTurns<S, V extends TransactionView> {
       return CompletableFuture.<@Nullable S>completedFuture(null);
     }
     GroupWrites group = backend.groupOf(key);
-    TransactionRequest request = onlyPart(last, group);
-    takesPending &= request != null && request.readRanges().isEmpty();
+    Map<GroupWrites, OpenTransaction> parts = backend.parts(last);
+    List<TransactionRequest> requests =
+        parts.values().stream().map(OpenTransaction::request).toList();
+    takesPending &=
+        parts.containsKey(group) && requests.stream().allMatch(part -> part.readRanges().isEmpty());
+    // Its reads of pending writes would not show.
+    boolean isBlind =
+        !wasOnPending
+            && parts.size() > 1
+            && requests.stream().allMatch(TransactionRequest::readsNothing);
     Turns.Place place = group.turns().join(key, since, takesPending, deadline.remainingNanos() / 2);
     queued = new Queued(group, key, place);
     if (before != null) {
@@ -128,9 +145,17 @@ final class CallTurns<S, V extends TransactionView> {
         .reached()
         .<@Nullable S>thenApply(
             writes -> {
-              pending = writes;
+              pending = writes == null || isBlind ? null : within(parts.keySet(), writes);
               return writes == null ? null : backend.at(key, writes.readTs());
             });
+  }
+
+  private Turns.Pending within(Set<GroupWrites> groups, Turns.Pending all) {
+    return new Turns.Pending(
+        all.readTs(),
+        all.writes().stream()
+            .filter(write -> groups.contains(backend.groupOf(write.key())))
+            .toList());
   }
 
   /** Shows the pending writes, if there are any, to a run whose body is about to begin. */
@@ -146,34 +171,45 @@ final class CallTurns<S, V extends TransactionView> {
         transaction.delete(write.key());
       }
     }
-    TransactionRequest request = onlyPart(run, Objects.requireNonNull(queued).group());
-    inherited = request == null ? List.of() : request.mutations();
+    inherited.clear();
+    backend.parts(run).values().forEach(part -> inherited.put(part, part.request().mutations()));
   }
 
   /**
-   * What a run on top of pending writes submits; null if it must run again on committed state. A
-   * scan would be checked against the snapshot, and a read at its timestamp lacks those writes.
+   * What a run on top of pending writes submits for each part; null if it must run again on
+   * committed state. A scan would be checked against the snapshot, and a read at its timestamp
+   * lacks those writes.
    */
-  @Nullable TransactionRequest assuming(V run) {
-    Turns.Pending assumed = Objects.requireNonNull(pending);
-    GroupWrites group = Objects.requireNonNull(queued).group();
-    TransactionRequest all = onlyPart(run, group);
-    if (all == null
-        || all.startTs() != assumed.readTs()
-        || !all.readRanges().isEmpty()
+  @Nullable Function<OpenTransaction, TransactionRequest> assuming(V run) {
+    Map<GroupWrites, OpenTransaction> parts = backend.parts(run);
+    OpenTransaction inTurn = parts.get(Objects.requireNonNull(queued).group());
+    if (inTurn == null
+        || inTurn.request().startTs() != Objects.requireNonNull(pending).readTs()
         || !backend.canCommit(run)
-        || backend.parts(run).values().stream().anyMatch(OpenTransaction::hasToldTimestamp)) {
+        || !knowAssumedWrites(parts.keySet())) {
       return null;
     }
+    IdentityHashMap<OpenTransaction, TransactionRequest> requests = new IdentityHashMap<>();
+    for (OpenTransaction part : parts.values()) {
+      TransactionRequest all = part.request();
+      if (!all.readRanges().isEmpty() || part.hasToldTimestamp() || !isSmall(all)) {
+        return null;
+      }
+      requests.put(part, assuming(all, inherited.getOrDefault(part, List.of())));
+    }
+    return requests.values().stream().allMatch(part -> part.mutations().isEmpty())
+        ? null
+        : part -> Objects.requireNonNull(requests.get(part));
+  }
+
+  private static TransactionRequest assuming(TransactionRequest all, List<Mutation> assumed) {
     Set<Mutation> notOwn = Collections.newSetFromMap(new IdentityHashMap<>());
-    notOwn.addAll(inherited);
+    notOwn.addAll(assumed);
     List<Mutation> own = all.mutations().stream().filter(m -> !notOwn.contains(m)).toList();
     Set<byte[]> read = new TreeSet<>(Arrays::compareUnsigned);
     read.addAll(all.readKeys());
-    assumed.writes().forEach(write -> read.add(write.key()));
-    return own.isEmpty() || !isSmall(all)
-        ? null
-        : all.assuming(assumed.writes(), own, List.copyOf(read));
+    assumed.forEach(write -> read.add(write.key()));
+    return all.assuming(assumed, own, List.copyOf(read));
   }
 
   /** All further runs of this call read committed state only. */
@@ -181,24 +217,44 @@ final class CallTurns<S, V extends TransactionView> {
     takesPending = false;
   }
 
-  /** The run is submitted: the next caller may go on. */
-  void submitted(V run, CompletableFuture<?> outcome) {
+  /**
+   * The run is submitted: the next caller may go on.
+   *
+   * @param sent see {@link Committer#sent}
+   */
+  void submitted(V run, CompletableFuture<?> outcome, CompletableFuture<Boolean> sent) {
     Queued now = queued;
     if (now == null) {
       return;
     }
-    TransactionRequest all = onlyPart(run, now.group());
-    boolean canBeAssumed =
-        all != null
-            && now.group().hasLevel(Request.ASSUMED_LEVEL)
-            && all.copies().isEmpty()
-            && all.updates().isEmpty()
-            && isSmall(all)
-            && all.mutations().stream().allMatch(AssumedWrites::canBeAssumed);
-    now.place()
-        .leave(
-            outcome,
-            all != null && canBeAssumed ? new Turns.Pending(all.startTs(), all.mutations()) : null);
+    Turns.Pending next = pendingAfter(backend.parts(run), now.group());
+    CompletableFuture<Void> unused =
+        sent.thenAccept(isSent -> now.place().leave(outcome, isSent ? next : null));
+  }
+
+  /* Null if the next caller must wait for the outcome. */
+  private static Turns.@Nullable Pending pendingAfter(
+      Map<GroupWrites, OpenTransaction> parts, GroupWrites group) {
+    OpenTransaction inTurn = parts.get(group);
+    if (inTurn == null || !knowAssumedWrites(parts.keySet())) {
+      return null;
+    }
+    List<Mutation> writes = new ArrayList<>();
+    for (OpenTransaction part : parts.values()) {
+      TransactionRequest all = part.request();
+      if (!all.copies().isEmpty()
+          || !all.updates().isEmpty()
+          || !isSmall(all)
+          || !all.mutations().stream().allMatch(AssumedWrites::canBeAssumed)) {
+        return null;
+      }
+      writes.addAll(all.mutations());
+    }
+    return new Turns.Pending(inTurn.request().startTs(), writes);
+  }
+
+  private static boolean knowAssumedWrites(Set<GroupWrites> groups) {
+    return groups.stream().allMatch(group -> group.hasLevel(Request.ASSUMED_LEVEL));
   }
 
   /** The run submits nothing. Any thread. */
@@ -213,13 +269,6 @@ final class CallTurns<S, V extends TransactionView> {
   void giveUp() {
     isGivenUp = true;
     leave();
-  }
-
-  /* Null unless the run has touched this group and no other. */
-  private @Nullable TransactionRequest onlyPart(V run, GroupWrites group) {
-    Map<GroupWrites, OpenTransaction> parts = backend.parts(run);
-    OpenTransaction part = parts.get(group);
-    return part == null || parts.size() > 1 ? null : part.request();
   }
 
   private static boolean isSmall(TransactionRequest request) {

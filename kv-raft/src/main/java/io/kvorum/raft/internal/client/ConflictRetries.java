@@ -18,6 +18,9 @@ final class ConflictRetries {
 
   private static final Backoff BACKOFF = Backoff.ofMillis(1, 64);
 
+  /** Others wait for a call that has reserved its keys. */
+  private static final Backoff RESERVED = Backoff.ofMillis(1, 4);
+
   private final Deadline deadline;
   private final Counts counts;
   private int retries;
@@ -36,13 +39,22 @@ final class ConflictRetries {
    * @throws RuntimeException what the transaction ends with, if it is not run again
    */
   long pauseAfter(RuntimeException why) {
+    return pauseAfter(why, BACKOFF);
+  }
+
+  /** The same for a call that has reserved its keys. */
+  long shortPauseAfter(RuntimeException why) {
+    return pauseAfter(why, RESERVED);
+  }
+
+  private long pauseAfter(RuntimeException why, Backoff backoff) {
     KvException met = conflict(why);
     if (met == null) {
       throw atDeadline(why);
     }
     conflict = met;
     counts.conflict();
-    long nanos = BACKOFF.nanos(retries++);
+    long nanos = backoff.nanos(retries++);
     if (deadline.remainingNanos() <= nanos) {
       throw met;
     }

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.txn.OpenTransaction;
 import io.kvorum.raft.internal.txn.StoreId;
@@ -11,7 +10,6 @@ import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** Runs transactions in one group: each body reads one snapshot. */
 public final class GroupBackend
@@ -114,9 +112,8 @@ public final class GroupBackend
   }
 
   @Override
-  public GroupWrites.Submitted commit(
-      Run run, Function<OpenTransaction, TransactionRequest> request, Deadline deadline) {
-    return writes.transaction(run.transaction(), request, deadline);
+  public Committer<Run> committer() {
+    return (run, request, deadline) -> writes.transaction(run.transaction(), request, deadline);
   }
 
   @Override

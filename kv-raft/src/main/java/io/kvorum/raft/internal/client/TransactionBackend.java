@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.txn.OpenTransaction;
 import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * What transactions run on. Futures complete on threads that must not be held up.
@@ -66,13 +64,8 @@ public interface TransactionBackend<S, V extends TransactionView> {
     return true;
   }
 
-  /**
-   * Submits what a transaction has read and wants to write.
-   *
-   * @param request what to submit for a run that has touched one group only
-   */
-  GroupWrites.Submitted commit(
-      V run, Function<OpenTransaction, TransactionRequest> request, Deadline deadline);
+  /** For one call. */
+  Committer<V> committer();
 
   /**
    * Whose writes are refused beside the body, see {@link io.kvorum.raft.internal.txn.RunningBody}.

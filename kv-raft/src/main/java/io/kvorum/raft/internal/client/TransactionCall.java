@@ -35,6 +35,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   private final UserCode place;
   private final ConflictRetries retries;
   private final CallTurns<S, V> turns;
+  private final Committer<V> committer;
   private volatile PendingWrite.@Nullable GiveUp commit;
 
   /**
@@ -52,6 +53,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
     this.place = place;
     this.retries = new ConflictRetries(deadline, counts);
     this.turns = new CallTurns<>(backend, deadline);
+    this.committer = backend.committer();
   }
 
   /**
@@ -100,7 +102,12 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
 
   /** Completes with the last run of the body. */
   CompletableFuture<Run<S, V, T>> start() {
-    return runAt(backend.beginFirst(deadline)).whenComplete((last, error) -> turns.leave());
+    return runAt(backend.beginFirst(deadline)).whenComplete((last, error) -> end());
+  }
+
+  private void end() {
+    turns.leave();
+    committer.end();
   }
 
   private CompletableFuture<Run<S, V, T>> runAtNewest() {
@@ -120,7 +127,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
           try {
             return after(run(start));
           } catch (RuntimeException | Error e) {
-            turns.leave(); // a calling thread gets this past the future
+            end(); // a calling thread gets this past the future
             throw e;
           }
         },
@@ -130,9 +137,10 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   private CompletableFuture<Run<S, V, T>> after(Run<S, V, T> run) {
     V transaction = run.transaction();
     if (turns.isOnPending()) {
-      TransactionRequest request = run.writes() ? turns.assuming(transaction) : null;
-      if (request != null) {
-        return commit(run, open -> request);
+      Function<OpenTransaction, TransactionRequest> requests =
+          run.writes() ? turns.assuming(transaction) : null;
+      if (requests != null) {
+        return commit(run, requests);
       }
       turns.refusePending();
       return runInTurn(turns.key(), transaction);
@@ -142,7 +150,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
     } else if (!backend.canCommit(transaction)) {
       return confirm(run);
     }
-    byte[] contended = turns.contendedKey(transaction);
+    byte[] contended = committer.reserves() ? null : turns.contendedKey(transaction);
     return contended == null
         ? commit(run, OpenTransaction::request)
         : runInTurn(contended, transaction);
@@ -204,13 +212,13 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
       Run<S, V, T> run, Function<OpenTransaction, TransactionRequest> request) {
     GroupWrites.Submitted submitted;
     try {
-      submitted = backend.commit(run.transaction(), request, deadline);
+      submitted = committer.commit(run.transaction(), request, deadline);
     } catch (RuntimeException e) {
       turns.leave();
       return again(run, e);
     }
     commit = submitted.giveUp();
-    turns.submitted(run.transaction(), submitted.commit());
+    turns.submitted(run.transaction(), submitted.commit(), committer.sent());
     return submitted
         .commit()
         .<Supplier<CompletableFuture<Run<S, V, T>>>>handle(
@@ -227,11 +235,14 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
       turns.refusePending(); // what was refused may stem from the pending writes
       return runInTurn(turns.key(), run.transaction());
     }
-    long pause = retries.pauseAfter(why); // throws when this was the last run
+    // Throws when this was the last run.
+    long pause = committer.reserves() ? retries.shortPauseAfter(why) : retries.pauseAfter(why);
     commit = null;
-    byte[] key = why instanceof ConflictException conflict ? conflict.key() : null;
-    if (key != null && why instanceof WriteConflictException) {
-      if (turns.isOnPending()) { // as a rule a caller before it has lost, and has paused
+    byte[] key =
+        why instanceof ConflictException conflict && !committer.reserves() ? conflict.key() : null;
+    if (key != null) {
+      if (turns.isOnPending() && why instanceof WriteConflictException) {
+        // as a rule a caller before it has lost, and has paused
         return runInTurn(turns.key(), run.transaction());
       }
       turns.lost(key);
@@ -246,6 +257,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
    */
   KvException giveUp(String why, @Nullable Throwable cause) {
     turns.giveUp();
+    committer.end();
     PendingWrite.GiveUp pending = commit;
     return pending == null ? new UnavailableException(why, cause) : pending.because(why, cause);
   }

@@ -143,8 +143,15 @@ public sealed interface PeerRequest {
    * versions 0.1 and 0.2 with {@link Refusal#INVALID}.
    *
    * @param number names the turn; drawn at random by the node that takes it
+   * @param ageNanos for {@link Step#TAKE}: how long ago the oldest call began that waits for the
+   *     turn
    */
-  record Turn(Step step, long number, ByteString key) implements PeerRequest {
+  record Turn(Step step, long number, ByteString key, long ageNanos) implements PeerRequest {
+
+    /** Without an age. */
+    public Turn(Step step, long number, ByteString key) {
+      this(step, number, key, 0);
+    }
 
     /** What is said. */
     public enum Step {

@@ -85,7 +85,8 @@ public final class Wire {
           TurnProto.newBuilder()
               .setStep(turn.step().code)
               .setNumber(turn.number())
-              .setKey(turn.key()));
+              .setKey(turn.key())
+              .setAgeNanos(turn.ageNanos()));
     } else if (request instanceof PeerRequest.Transfer transfer) {
       proto.setTransfer(true).setMember(transfer.to()).setTimeoutMillis(transfer.timeoutMillis());
     } else if (request instanceof PeerRequest.Greeting greeting) {
@@ -197,7 +198,7 @@ public final class Wire {
   private static PeerRequest turn(TurnProto turn) throws IOException {
     for (PeerRequest.Turn.Step step : PeerRequest.Turn.Step.values()) {
       if (step.code == turn.getStep()) {
-        return new PeerRequest.Turn(step, turn.getNumber(), turn.getKey());
+        return new PeerRequest.Turn(step, turn.getNumber(), turn.getKey(), turn.getAgeNanos());
       }
     }
     throw new IOException("a request about a turn without a known step");

@@ -6,10 +6,10 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.Committer;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.client.TransactionBackend;
-import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -24,7 +24,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /*
@@ -43,6 +42,7 @@ final class DistributedBackend
 
   private final Shards shards;
   private final StoreId storeId;
+  private final SettledBatches settled = new SettledBatches();
 
   DistributedBackend(Shards shards, StoreId storeId) {
     this.shards = shards;
@@ -264,46 +264,8 @@ final class DistributedBackend
   }
 
   @Override
-  public GroupWrites.Submitted commit(
-      DistributedTransaction run,
-      Function<OpenTransaction, TransactionRequest> request,
-      Deadline deadline) {
-    Map<Shard, OpenTransaction> parts = new LinkedHashMap<>();
-    run.parts()
-        .forEach(
-            (group, part) -> {
-              if (!part.isEmpty()) {
-                parts.put(shards.get(group), part);
-              }
-            });
-    if (parts.size() > 1) {
-      boolean isBlind =
-          run.snapshots().ofAll() == 0
-              && parts.values().stream().allMatch(part -> keysRead(part).findAny().isEmpty());
-      return orMoved(new TwoPhaseCommit(parts, isBlind, deadline).submit());
-    }
-    Map.Entry<Shard, OpenTransaction> part = parts.entrySet().iterator().next();
-    Shard shard = part.getKey();
-    return orMoved(
-        GroupIds.ofAll(shard.writes().transaction(part.getValue(), request, deadline), shard));
-  }
-
-  /* What a group does not hold any more is a conflict: the body runs again where the keys are. */
-  private GroupWrites.Submitted orMoved(GroupWrites.Submitted submitted) {
-    return new GroupWrites.Submitted(
-        submitted.deadline(),
-        submitted.giveUp(),
-        submitted
-            .commit()
-            .exceptionallyCompose(
-                error ->
-                    WrongShardException.isReasonOf(error)
-                        ? new Rerouting(shards)
-                            .newer(shards.table(), submitted.deadline())
-                            .thenCompose(
-                                table ->
-                                    CompletableFuture.failedFuture(WriteResults.startTooOld(0)))
-                        : CompletableFuture.failedFuture(error)));
+  public Committer<DistributedTransaction> committer() {
+    return new Contender(shards, settled);
   }
 
   @Override

@@ -2,10 +2,7 @@
 package io.kvorum.raft.internal.shard;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.LogPosition;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
@@ -13,10 +10,12 @@ import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.PreparedLimit;
 import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Priority;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.Committer;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.runtime.Backoff;
@@ -24,7 +23,6 @@ import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.PendingWrite;
-import io.kvorum.raft.internal.txn.OpenTransaction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -32,9 +30,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The others, the participants, commit. Then the coordinator may forget the transaction.
  * </ol>
  *
+ * As a rule the coordinator skips the first step, and checks its part in the request that decides.
  * When this node is lost in between, {@link TransactionRecovery} finishes its work.
  */
 final class TwoPhaseCommit {
@@ -53,10 +55,11 @@ final class TwoPhaseCommit {
   /** How long the coordinator waits for the commit. Then the transaction is aborted. */
   static final Duration LOCK = Duration.ofSeconds(10);
 
-  /** How long the caller waits at most for participants that are away. */
-  private static final long PATIENCE_MILLIS = 500;
+  /** How long a group is told of the end of a transaction. */
+  static final Duration SETTLE = Duration.ofSeconds(10);
 
-  private static final Duration SETTLE = Duration.ofSeconds(10);
+  /** How long a caller that needs no timestamp waits at most for participants that are away. */
+  private static final long PATIENCE_MILLIS = 500;
 
   /** In this time a group ends many transactions. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
@@ -64,157 +67,186 @@ final class TwoPhaseCommit {
   /** How long a transaction that holds locks waits for those of others. */
   private static final long LOCK_WAIT_MILLIS = 500;
 
+  /** The coordinator prepares like the others if its last known commit is older. */
+  private static final long RECENT_MILLIS = 2_000;
+
+  /** It does so too if something that was read may expire sooner. */
+  private static final long LONG_LIFE_MILLIS = 8_000;
+
   private static final Backoff BACKOFF = Backoff.ofMillis(1, 16);
 
-  private final Map<Shard, OpenTransaction> parts;
-  private final boolean isBlind;
-  private final Deadline waitEnd;
+  private final Map<Shard, TransactionRequest> parts;
+  private final List<Shard> groups; // in the order of locking
   private final Shard coordinator;
+  private final List<Shard> participants;
+  private final boolean needsTimestamp;
+  private final Consumer<Outcome> refused;
+  private final SettledBatches settled;
   private final TransactionId id;
   private final Deadline deadline;
+  private final Deadline waitEnd;
+  private final long earlierTs; // of the coordinator, before any group has prepared
   private final long begun = Ticker.SYSTEM.nanos();
-  private final AtomicLong preparedTs = new AtomicLong(); // the highest
   private final AtomicLong lifeMillis = new AtomicLong(Long.MAX_VALUE); // the shortest
-  private volatile long coordinatorsTs; // when it was prepared there
+  private final Set<String> mayBePrepared = ConcurrentHashMap.newKeySet();
+  private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> inDoubt = new CompletableFuture<>();
+  private volatile long coordinatorsTs; // when it was prepared there; 0: it is not
 
   // guarded by this
   private @Nullable PendingWrite decision;
   private boolean givenUp;
 
   /**
-   * @param parts at least two, one of which writes; in the order of the names of their groups
-   * @param isBlind whether the body has learned nothing of the store
+   * @param parts at least two, one of which writes; in the order of locking, which is by falling
+   *     names of their groups
+   * @param needsTimestamp whether the caller is told the commit
+   * @param refused is told the outcome with which a group has ended the transaction
    */
-  TwoPhaseCommit(Map<Shard, OpenTransaction> parts, boolean isBlind, Deadline deadline) {
-    this.isBlind = isBlind;
-    this.waitEnd = deadline.atMost(LOCK_WAIT_MILLIS);
+  TwoPhaseCommit(
+      Map<Shard, TransactionRequest> parts,
+      boolean needsTimestamp,
+      Consumer<Outcome> refused,
+      SettledBatches settled,
+      Deadline deadline) {
     this.parts = new LinkedHashMap<>(parts);
-    this.coordinator =
+    this.groups = List.copyOf(parts.keySet());
+    Shard lastWriter =
         parts.entrySet().stream()
-            .filter(part -> !part.getValue().isReadOnly())
+            .filter(part -> !part.getValue().writesNothing())
             .map(Map.Entry::getKey)
-            .findFirst()
+            .reduce((earlier, later) -> later)
             .orElseThrow();
+    this.coordinator = lastWriter;
+    this.participants =
+        groups.stream().filter(shard -> !shard.name().equals(lastWriter.name())).toList();
+    this.needsTimestamp = needsTimestamp;
+    this.refused = refused;
+    this.settled = settled;
     this.id = TransactionId.decidedBy(coordinator.number());
     this.deadline = deadline;
+    this.waitEnd = deadline.atMost(LOCK_WAIT_MILLIS);
+    this.earlierTs = coordinator.lastCommitTs();
   }
 
-  /**
-   * Begins with the first step.
-   *
-   * @throws InvalidArgumentException if a part would write an expiry that is over, or no timestamp
-   */
+  /** Begins with the first step. */
   GroupWrites.Submitted submit() {
-    for (Map.Entry<Shard, OpenTransaction> part : parts.entrySet()) {
-      OpenTransaction open = part.getValue();
-      GroupWrites.Submitted tooOld = part.getKey().writes().makeReady(open, deadline);
-      if (tooOld != null) {
-        return GroupIds.ofAll(tooOld, part.getKey());
-      }
-    }
     CompletableFuture<Commit> commit =
-        prepare()
+        prepare(canDecideAtOnce() ? participants : groups, 0)
             .thenCompose(
-                refusal -> {
-                  if (refusal != null) {
-                    abort();
-                    return CompletableFuture.failedFuture(refusal);
-                  }
-                  return decide();
+                all ->
+                    coordinatorsTs == 0 && lifeMillis.get() < LONG_LIFE_MILLIS
+                        ? prepare(List.of(coordinator), 0)
+                        : CompletableFuture.completedFuture(all))
+            .thenCompose(all -> decide(0))
+            .whenComplete(
+                (done, error) -> {
+                  sent.complete(false);
+                  inDoubt.complete(
+                      error != null
+                          && CompletionCause.of(error) instanceof OutcomeUnknownException);
                 });
     return new GroupWrites.Submitted(deadline, this::giveUp, commit);
   }
 
-  // ---- 1 -------------------------------------------------------------------------------------
-
-  /* Completes with the first refusal; null if there is none. */
-  private CompletableFuture<@Nullable Throwable> prepare() {
-    return prepare(List.copyOf(parts.keySet()), 0);
+  /** See {@link Committer#sent}. */
+  CompletableFuture<Boolean> sent() {
+    return sent;
   }
 
-  /*
-   * Prepares these parts at once. The transaction waits for a lock only while it holds all earlier
-   * groups and no later one. All transactions have the same order of groups, so none waits in a circle,
-   * and of two that meet, the one that has the first common group goes on.
+  /* A call that reserves its keys must reach all groups in each run. */
+  private boolean canDecideAtOnce() {
+    return coordinator.writes().hasLevel(Request.SHORT_COMMIT_LEVEL)
+        && !partOf(coordinator).priority().reserves()
+        && coordinator.access().millis() - LogTime.millisOf(earlierTs) < RECENT_MILLIS;
+  }
+
+  private TransactionRequest partOf(Shard shard) {
+    return Objects.requireNonNull(parts.get(shard));
+  }
+
+  // ---- 1 -------------------------------------------------------------------------------------
+
+  /**
+   * Why a group has not done its step.
+   *
+   * @param outcome null if its log has not answered
    */
-  private CompletableFuture<@Nullable Throwable> prepare(List<Shard> open, int retries) {
-    List<CompletableFuture<Optional<Throwable>>> answers =
-        open.stream().map(this::prepare).toList();
+  private record Refusal(Shard shard, Throwable error, @Nullable Outcome outcome) {}
+
+  /* Prepares these parts at once. Fails with the first refusal, and aborts then. */
+  private CompletableFuture<Boolean> prepare(List<Shard> open, int retries) {
+    List<CompletableFuture<Optional<Refusal>>> answers = open.stream().map(this::prepare).toList();
     return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-        .<@Nullable Throwable>thenCompose(
+        .thenCompose(
             all -> {
-              List<Optional<Throwable>> refusals =
-                  answers.stream().map(CompletableFuture::join).toList();
-              int first = (int) refusals.stream().takeWhile(Optional::isEmpty).count();
-              if (first == open.size()) {
-                return CompletableFuture.<@Nullable Throwable>completedFuture(null);
-              }
-              Throwable refusal = refusals.get(first).orElseThrow();
-              List<Shard> rest = open.subList(first, open.size());
-              boolean waits =
-                  rest.size() < parts.size()
-                      && refusals.stream()
-                          .skip(first)
-                          .allMatch(one -> one.orElse(null) instanceof KeyLockedException);
-              CompletableFuture<Boolean> paused = new CompletableFuture<>();
-              return waits
-                      && coordinator
-                          .scheduler()
-                          .retry(BACKOFF, retries, waitEnd, () -> paused.complete(true))
-                  ? Ticker.SYSTEM
-                      .completeOnTimeout(
-                          paused,
-                          false,
-                          LOCK_WAIT_MILLIS,
-                          TimeUnit.MILLISECONDS) // the timer has closed
-                      .<@Nullable Throwable>thenCompose(over -> prepare(rest, retries + 1))
-                  : CompletableFuture.<@Nullable Throwable>completedFuture(refusal);
+              List<Refusal> refusals =
+                  answers.stream().flatMap(answer -> answer.join().stream()).toList();
+              return refusals.isEmpty()
+                  ? CompletableFuture.completedFuture(true)
+                  : awaitLocks(refusals, retries)
+                      .thenCompose(
+                          over ->
+                              prepare(refusals.stream().map(Refusal::shard).toList(), retries + 1));
             });
   }
 
-  private CompletableFuture<Optional<Throwable>> prepare(Shard shard) {
-    TransactionRequest part = Objects.requireNonNull(parts.get(shard)).request();
-    if (isBlind && shard.writes().hasLevel(Request.BLIND_LEVEL)) {
-      part = part.startingAt(TransactionRequest.BLIND);
+  private CompletableFuture<Optional<Refusal>> prepare(Shard shard) {
+    mayBePrepared.add(shard.name());
+    CompletableFuture<Reply> answer;
+    try {
+      answer = shard.writes().carryOut(prepareOf(shard, 0), deadline).reply();
+    } catch (RuntimeException e) {
+      answer = CompletableFuture.failedFuture(e);
     }
-    List<Long> participants =
-        parts.keySet().stream().filter(this::isParticipant).map(Shard::number).toList();
-    Request prepare =
-        isParticipant(shard)
-            ? new Request.Prepare(id, part, 0)
-            : new Request.Prepare(id, part, LOCK.toMillis(), participants);
-    return prepare(shard, prepare)
-        .handle((reply, error) -> Optional.ofNullable(refusal(shard, reply, error)));
+    return answer.handle(
+        (reply, error) -> {
+          if (error != null) {
+            return Optional.of(new Refusal(shard, unprepared(CompletionCause.of(error)), null));
+          } else if (reply.outcomes().get(0) instanceof Outcome.Prepared prepared) {
+            long unused = lifeMillis.accumulateAndGet(prepared.lifeMillis(), Math::min);
+            if (!isParticipant(shard)) {
+              coordinatorsTs = prepared.preparedTs();
+            }
+            return Optional.empty();
+          }
+          return Optional.of(refusal(shard, reply));
+        });
   }
 
-  private CompletableFuture<Reply> prepare(Shard shard, Request prepare) {
-    try {
-      return shard.writes().carryOut(prepare, deadline).reply();
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+  private Request prepareOf(Shard shard, long decideBefore) {
+    return isParticipant(shard)
+        ? new Request.Prepare(id, partOf(shard), 0)
+        : new Request.Prepare(
+            id,
+            partOf(shard),
+            LOCK.toMillis(),
+            participants.stream().map(Shard::number).toList(),
+            decideBefore);
   }
 
   private boolean isParticipant(Shard shard) {
     return !shard.name().equals(coordinator.name());
   }
 
-  private @Nullable Throwable refusal(
-      Shard shard, @Nullable Reply reply, @Nullable Throwable error) {
-    if (reply == null) {
-      Throwable cause = error == null ? null : CompletionCause.of(error);
-      return cause instanceof OutcomeUnknownException // of the prepare, which decides nothing
-          ? new UnavailableException("a group did not answer in time; nothing was written", cause)
-          : cause;
-    }
+  private static Throwable unprepared(Throwable cause) {
+    return cause instanceof OutcomeUnknownException // of the prepare, which decides nothing
+        ? new UnavailableException("a group did not answer in time; nothing was written", cause)
+        : cause;
+  }
+
+  private Refusal refusal(Shard shard, Reply reply) {
+    mayBePrepared.remove(shard.name());
+    return new Refusal(shard, errorOf(shard, reply), reply.outcomes().get(0));
+  }
+
+  private static Throwable errorOf(Shard shard, Reply reply) {
     Outcome outcome = reply.outcomes().get(0);
-    if (outcome instanceof Outcome.Prepared prepared) {
-      long unused = preparedTs.accumulateAndGet(prepared.preparedTs(), Math::max);
-      long unusedToo = lifeMillis.accumulateAndGet(prepared.lifeMillis(), Math::min);
-      coordinatorsTs = isParticipant(shard) ? coordinatorsTs : prepared.preparedTs();
-      return null;
-    } else if (outcome instanceof Outcome.AlreadyAborted) {
-      return WriteResults.startTooOld(0); // somebody has waited for its locks too long
+    if (outcome instanceof Outcome.Aborted
+        || outcome instanceof Outcome.AlreadyAborted
+        || outcome instanceof Outcome.NotPrepared) {
+      return WriteResults.startTooOld(
+          shard.lastCommitTs()); // its locks have expired, or what it has read
     } else if (PreparedLimit.isReasonOf(outcome)) {
       return new OverloadedException(
           "group "
@@ -232,41 +264,82 @@ final class TwoPhaseCommit {
     }
   }
 
+  /* Completes when the refused groups are to be asked again. If they are not, it aborts and fails. */
+  private CompletableFuture<Boolean> awaitLocks(List<Refusal> refusals, int retries) {
+    CompletableFuture<Boolean> paused = new CompletableFuture<>();
+    if (mayWait(refusals)
+        && coordinator.scheduler().retry(BACKOFF, retries, waitEnd, () -> paused.complete(true))) {
+      return paused.completeOnTimeout(
+          false, LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS); // the timer has closed
+    }
+    abort();
+    Refusal first = refusals.get(0);
+    Outcome outcome = first.outcome();
+    if (outcome != null) {
+      refused.accept(outcome);
+    }
+    return CompletableFuture.failedFuture(first.error());
+  }
+
+  /*
+   * A transaction waits for a lock only while it holds earlier groups and no later one. All have the same
+   * order of groups, so none waits in a circle. It never waits for a reservation, whose owner may need
+   * what it holds.
+   */
+  private boolean mayWait(List<Refusal> refusals) {
+    String first = refusals.get(0).shard().name();
+    return !mayBePrepared.isEmpty()
+        && mayBePrepared.stream().allMatch(group -> group.compareTo(first) > 0)
+        && refusals.stream()
+            .allMatch(
+                one ->
+                    one.outcome() instanceof Outcome.Locked locked
+                        && !Priority.isReservation(locked.holder()));
+  }
+
+  /* A group whose log has refused, or that was not asked, holds nothing. */
   private void abort() {
-    for (Shard shard : parts.keySet()) {
-      Object unused = LockResolver.tell(shard.access(), id, false, Deadline.after(SETTLE));
+    for (Shard shard : groups) {
+      if (mayBePrepared.contains(shard.name())) {
+        Object unused = LockResolver.tell(shard.access(), id, false, Deadline.after(SETTLE));
+      }
     }
   }
 
   // ---- 2 -------------------------------------------------------------------------------------
 
-  private CompletableFuture<Commit> decide() {
-    CompletableFuture<Reply> decided;
-    synchronized (this) {
-      if (givenUp) {
-        abort();
-        return CompletableFuture.failedFuture(
-            new UnavailableException("nobody waits for the transaction any more", null));
-      }
-      try {
-        decision = coordinator.writes().carryOut(new Request.Decide(id, decideBefore()), deadline);
-        decided = decision.reply();
-      } catch (RuntimeException e) {
-        decided = CompletableFuture.failedFuture(e);
-      }
-    }
-    return decided
+  private CompletableFuture<Commit> decide(int retries) {
+    return sendDecision()
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(undecided(error)))
         .thenCompose(
             reply -> {
-              Outcome outcome = reply.outcomes().get(0);
-              if (outcome instanceof Outcome.Committed committed) {
-                return tellParticipants(committed.commitTs(), reply.position());
+              if (reply.outcomes().get(0) instanceof Outcome.Committed committed) {
+                return tellParticipants(new Commit(committed.commitTs(), reply.position()));
               }
-              abort(); // its locks have expired before, or what it has read
-              return CompletableFuture.failedFuture(
-                  WriteResults.startTooOld(coordinator.lastCommitTs()));
+              synchronized (this) {
+                decision = null;
+              }
+              return awaitLocks(List.of(refusal(coordinator, reply)), retries)
+                  .thenCompose(over -> decide(retries + 1));
             });
+  }
+
+  private synchronized CompletableFuture<Reply> sendDecision() {
+    if (givenUp) {
+      return CompletableFuture.failedFuture(
+          new UnavailableException("nobody waits for the transaction any more", null));
+    }
+    try {
+      Request request =
+          coordinatorsTs == 0
+              ? prepareOf(coordinator, decideBefore())
+              : new Request.Decide(id, decideBefore());
+      decision = coordinator.writes().carryOut(request, deadline);
+      decision.keepOutcome(inDoubt);
+      return decision.reply();
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /*
@@ -274,6 +347,9 @@ final class TwoPhaseCommit {
    * read. All have prepared since this began, however their clocks differ.
    */
   private long decideBefore() {
+    if (coordinatorsTs == 0) {
+      return LogTime.after(earlierTs, Math.min(lifeMillis.get(), LOCK.toMillis()));
+    }
     long passed = TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begun) + 1;
     return LogTime.after(coordinatorsTs, Math.max(0, lifeMillis.get() - passed));
   }
@@ -289,34 +365,43 @@ final class TwoPhaseCommit {
 
   // ---- 3 -------------------------------------------------------------------------------------
 
-  /* Whoever reads looks for parts that are not told yet, so a participant that is away holds up none. */
-  private CompletableFuture<Commit> tellParticipants(long decidedTs, LogPosition position) {
+  private CompletableFuture<Commit> tellParticipants(Commit decided) {
+    Deadline settle =
+        deadline.remainingNanos() > SETTLE.toNanos() ? deadline : Deadline.after(SETTLE);
     List<CompletableFuture<Long>> told = new ArrayList<>();
-    for (Shard shard : parts.keySet()) {
-      if (isParticipant(shard)) {
-        told.add(LockResolver.tell(shard.access(), id, true, Deadline.after(SETTLE)));
+    CompletableFuture<Long> highest = CompletableFuture.completedFuture(decided.timestamp());
+    for (Shard shard : participants) {
+      CompletableFuture<Long> committed = LockResolver.tell(shard.access(), id, true, settle);
+      told.add(committed);
+      if (!partOf(shard).writesNothing()) {
+        highest = highest.thenCombine(committed, Math::max);
       }
     }
-    long known = Math.max(decidedTs, preparedTs.get()); // who reads there looks for the rest
-    CompletableFuture<Long> highest = CompletableFuture.completedFuture(known);
-    for (CompletableFuture<Long> one : told) {
-      highest = highest.thenCombine(one, Math::max);
-    }
+    sent.complete(true);
     CompletableFuture<Void> unused =
-        highest.thenAccept(
-            ts -> {
-              Object unusedEnd =
-                  LockResolver.urgently(
-                      coordinator.access(), new Request.Settled(id), Deadline.after(SETTLE));
-            });
-    return deadline
-        .ticker()
+        CompletableFuture.allOf(told.toArray(CompletableFuture<?>[]::new))
+            .thenRun(() -> settled.add(coordinator, id));
+    CompletableFuture<Commit> whole = highest.thenApply(ts -> new Commit(ts, decided.position()));
+    if (needsTimestamp) { // one below the commit of a part would promise that reads at it show the
+      // write
+      return whole
+          .orTimeout(deadline.remainingNanos(), TimeUnit.NANOSECONDS)
+          .exceptionallyCompose(error -> CompletableFuture.failedFuture(unconfirmed(error)));
+    }
+    // A read looks for parts that are not told yet, so a participant that is away need not hold the
+    // caller up.
+    return whole
+        .exceptionally(error -> decided)
         .completeOnTimeout(
-            highest.exceptionally(error -> known).copy(),
-            known,
+            decided,
             Math.min(PATIENCE_MILLIS, deadline.remainingMillis() / 2),
-            TimeUnit.MILLISECONDS)
-        .thenApply(ts -> new Commit(ts, position));
+            TimeUnit.MILLISECONDS);
+  }
+
+  private KvException unconfirmed(Throwable error) {
+    return giveUp(
+        "the write is decided, but a group has not confirmed its part in time",
+        CompletionCause.of(error));
   }
 
   private synchronized KvException giveUp(String why, @Nullable Throwable cause) {
@@ -325,6 +410,7 @@ final class TwoPhaseCommit {
         decision == null
             ? new UnavailableException(why + "; nothing was written", cause)
             : decision.giveUp(why, cause);
+    inDoubt.complete(end instanceof OutcomeUnknownException);
     return end instanceof OutcomeUnknownException unknown
         ? GroupIds.ofAll(unknown, coordinator)
         : end;

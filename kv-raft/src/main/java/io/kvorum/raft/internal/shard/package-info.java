@@ -19,12 +19,13 @@
  * </ul>
  *
  * <p>Why that is strictly serializable. A transaction that writes in several groups happens when
- * its last part is prepared: at that moment all that it has read is as it was, its locks keep that
- * so until each part has ended, and nobody has seen any of it. It counts from its decision, which
- * comes later. A read of one group that could miss a decided transaction commits its part first,
- * see {@link io.kvorum.raft.internal.shard.ShardTimestamps}. A snapshot shows values that all its
- * keys had at one moment of the call. A cut is a moment at which no group writes; what was decided
- * before it is committed everywhere before the cut gets its timestamp.
+ * its last part is prepared, or checked by the decision: at that moment all that it has read is as
+ * it was, its locks keep that so until each part has ended, and nobody has seen any of it. It
+ * counts from its decision, which comes later. A read of one group that could miss a decided
+ * transaction commits its part first, see {@link io.kvorum.raft.internal.shard.ShardTimestamps}. A
+ * snapshot shows values that all its keys had at one moment of the call. A cut is a moment at which
+ * no group writes; what was decided before it is committed everywhere before the cut gets its
+ * timestamp.
  *
  * <p><b>Keys that move.</b> {@link io.kvorum.raft.internal.shard.MigrationScheduler} has the
  * catalog say what is to be moved, and brings it over in pieces, see {@link

@@ -16,6 +16,7 @@ final class DelayedWrite implements PendingWrite {
 
   // guarded by this
   private @Nullable PendingWrite submitted;
+  private @Nullable CompletableFuture<Boolean> callInDoubt;
 
   /**
    * @param condition when it fails, the write ends with its failure
@@ -38,7 +39,18 @@ final class DelayedWrite implements PendingWrite {
       return reply;
     }
     submitted = submit.get();
+    if (callInDoubt != null) {
+      submitted.keepOutcome(callInDoubt);
+    }
     return submitted.reply();
+  }
+
+  @Override
+  public synchronized void keepOutcome(CompletableFuture<Boolean> inDoubt) {
+    callInDoubt = inDoubt;
+    if (submitted != null) {
+      submitted.keepOutcome(inDoubt);
+    }
   }
 
   @Override

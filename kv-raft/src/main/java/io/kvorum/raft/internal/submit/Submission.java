@@ -68,7 +68,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   private final @Nullable WriteEvent event =
       Platform.HAS_FLIGHT_RECORDER ? WriteEvent.begun() : null;
   private final long begun = Ticker.SYSTEM.nanos();
-
+  private volatile @Nullable CompletableFuture<Boolean> callInDoubt;
   private @Nullable EntryTimes entry; // of the thread that settles it
 
   /**
@@ -86,6 +86,11 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   @Override
   public CompletableFuture<Reply> reply() {
     return result;
+  }
+
+  @Override
+  public void keepOutcome(CompletableFuture<Boolean> inDoubt) {
+    callInDoubt = inDoubt;
   }
 
   void start() {
@@ -363,7 +368,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     if (ticket == null) {
       // Nothing to give back.
     } else if (reply != null) {
-      ticket.session().answered(ticket);
+      answered(ticket);
     } else if (error instanceof OutcomeUnknownException) {
       ticket.session().inDoubt(ticket);
     } else {
@@ -380,6 +385,23 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     } else if (reply != null) {
       result.complete(reply);
     }
+  }
+
+  private void answered(Ticket ticket) {
+    CompletableFuture<Boolean> call = callInDoubt;
+    if (call == null) {
+      ticket.session().answered(ticket);
+      return;
+    }
+    CompletableFuture<Void> unused =
+        call.thenAccept(
+            isInDoubt -> {
+              if (isInDoubt) {
+                ticket.session().inDoubt(ticket);
+              } else {
+                ticket.session().answered(ticket);
+              }
+            });
   }
 
   private void release() {

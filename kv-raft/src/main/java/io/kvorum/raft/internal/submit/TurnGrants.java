@@ -5,6 +5,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.PeerRequest.Turn.Step;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -16,10 +17,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets nodes take turns on a key. The leader grants them in the order of the requests, from memory.
- * A grant is advice: the state machine still checks every transaction. So a node goes on without
- * one when the leader is away, is too old to know turns, or does not answer. Thread-safe; never
- * blocks.
+ * Lets nodes take turns on a key. The leader grants them from memory, first to the node with the
+ * oldest call. Nodes tell ages, not times, so no clocks are compared. A grant is advice: the state
+ * machine still checks every transaction. So a node goes on without one when the leader is away, is
+ * too old to know turns, or does not answer. Thread-safe; never blocks.
  */
 final class TurnGrants {
 
@@ -38,9 +39,17 @@ final class TurnGrants {
   /* The value tells one announcement from the next. */
   private final Map<ByteString, Object> contended = new ConcurrentHashMap<>();
 
-  /** The requests for one key by their numbers. The first one has the turn. */
+  /**
+   * A request for a turn.
+   *
+   * @param since when its oldest call began, by the ticker of this node
+   */
+  private record Asked(long number, long since, CompletableFuture<PeerAnswer> grant) {}
+
+  /** The requests for one key by their numbers. */
   private static final class Requests {
-    final Map<Long, CompletableFuture<PeerAnswer>> open = new LinkedHashMap<>();
+    final Map<Long, Asked> open = new LinkedHashMap<>();
+    long granted;
     @Nullable Future<?> lapse;
   }
 
@@ -59,15 +68,21 @@ final class TurnGrants {
     return requests.containsKey(key) || contended.containsKey(key);
   }
 
-  /** Completes, and never fails, when this node is to go on. The result ends the turn. */
-  CompletableFuture<Runnable> take(ByteString key) {
+  /**
+   * Completes, and never fails, when this node is to go on. The result ends the turn.
+   *
+   * @param since when the oldest call began that waits here
+   */
+  CompletableFuture<Runnable> take(ByteString key, long since) {
     String leader = route.leader().orElse(route.self());
     long number = ThreadLocalRandom.current().nextLong();
     Runnable end = () -> tell(leader, new PeerRequest.Turn(Step.END, number, key));
     CompletableFuture<Runnable> granted = new CompletableFuture<>();
     Future<?> late = scheduler.after(PATIENCE_NANOS, () -> granted.complete(end));
     CompletableFuture<PeerAnswer> unused =
-        ask(leader, new PeerRequest.Turn(Step.TAKE, number, key))
+        ask(
+                leader,
+                new PeerRequest.Turn(Step.TAKE, number, key, scheduler.ticker().nanos() - since))
             .whenComplete(
                 (answer, error) -> {
                   Turns.cancel(late);
@@ -93,7 +108,7 @@ final class TurnGrants {
     ByteString key = request.key();
     switch (request.step()) {
       case TAKE -> {
-        return enqueue(key, request.number());
+        return enqueue(key, request.number(), scheduler.ticker().nanos() - request.ageNanos());
       }
       case END -> end(key, request.number());
       case LOST -> {
@@ -111,12 +126,16 @@ final class TurnGrants {
     scheduler.later(CONTENDED_NANOS, () -> contended.remove(key, announcement));
   }
 
-  private synchronized CompletableFuture<PeerAnswer> enqueue(ByteString key, long number) {
+  private synchronized CompletableFuture<PeerAnswer> enqueue(
+      ByteString key, long number, long since) {
     Requests all = requests.computeIfAbsent(key, k -> new Requests());
     boolean isFirst = all.open.isEmpty();
     CompletableFuture<PeerAnswer> grant =
-        all.open.computeIfAbsent(number, n -> new CompletableFuture<>());
+        all.open
+            .computeIfAbsent(number, n -> new Asked(n, since, new CompletableFuture<>()))
+            .grant();
     if (isFirst) {
+      all.granted = number;
       all.lapse = scheduler.after(Turns.LONGEST_NANOS, () -> end(key, number));
       grant.complete(new PeerAnswer.Done()); // nothing hangs on it yet
     }
@@ -131,17 +150,19 @@ final class TurnGrants {
       if (all == null || !all.open.containsKey(number)) {
         return;
       }
-      boolean hadTurn = all.open.keySet().iterator().next() == number;
-      ended = all.open.remove(number);
+      boolean hadTurn = all.granted == number;
+      ended = all.open.remove(number).grant();
       if (hadTurn) {
         Turns.cancel(all.lapse);
       }
       if (all.open.isEmpty()) {
         requests.remove(key);
       } else if (hadTurn) {
-        long following = all.open.keySet().iterator().next();
-        all.lapse = scheduler.after(Turns.LONGEST_NANOS, () -> end(key, following));
-        next = all.open.get(following);
+        Asked oldest =
+            Collections.min(all.open.values(), (a, b) -> Long.signum(a.since() - b.since()));
+        all.granted = oldest.number();
+        all.lapse = scheduler.after(Turns.LONGEST_NANOS, () -> end(key, oldest.number()));
+        next = oldest.grant();
       }
     }
     grant(ended); // its node has stopped waiting, but every request is answered

@@ -118,13 +118,14 @@ public final class Turns {
       place.impatience = scheduler.after(patienceNanos, place::stepOut);
     }
     if (isFirst) {
-      askForTurn(wanted);
+      askForTurn(wanted, since);
     }
     return place;
   }
 
-  private void askForTurn(ByteString key) {
-    CompletableFuture<Void> unused = grants.take(key).thenAccept(end -> new Turn(key, end).begin());
+  private void askForTurn(ByteString key, long since) {
+    CompletableFuture<Void> unused =
+        grants.take(key, since).thenAccept(end -> new Turn(key, end).begin());
   }
 
   /** Lets all callers go on, to find that the replica has stopped. */
@@ -279,21 +280,21 @@ public final class Turns {
     }
 
     private void end() {
-      boolean othersWait;
+      Place oldest;
       synchronized (Turns.this) {
         if (hasEnded) {
           return;
         }
         hasEnded = true;
         cancel(lapse);
-        othersWait = !queue().isEmpty();
-        if (!othersWait) {
+        oldest = queue().isEmpty() ? null : queue().first();
+        if (oldest == null) {
           queues.remove(key);
         }
       }
       giveBack.run();
-      if (othersWait) {
-        askForTurn(key);
+      if (oldest != null) {
+        askForTurn(key, oldest.since);
       }
     }
 

@@ -13,6 +13,7 @@ import io.kvorum.api.Update;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -47,7 +48,7 @@ public final class DistributedTransaction implements Transaction, TransactionVie
   private final Routes routes;
   private final Snapshots snapshots;
   private final BodyThread thread = new BodyThread();
-  private final SortedMap<String, OpenTransaction> parts = new TreeMap<>();
+  private final SortedMap<String, OpenTransaction> parts = new TreeMap<>(Comparator.reverseOrder());
   private boolean isMistaken;
   private @Nullable Consumer<Commit> listener;
 
@@ -56,7 +57,7 @@ public final class DistributedTransaction implements Transaction, TransactionVie
     this.snapshots = snapshots;
   }
 
-  /** The parts that have read or written something, by group. */
+  /** The parts that have read or written something, by group, in the order in which they lock. */
   public SortedMap<String, OpenTransaction> parts() {
     return parts;
   }

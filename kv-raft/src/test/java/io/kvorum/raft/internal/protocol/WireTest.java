@@ -50,6 +50,7 @@ class WireTest {
           new PeerRequest.Pause(),
           new PeerRequest.Resume(7, 0),
           new PeerRequest.Turn(PeerRequest.Turn.Step.END, -7, BODY),
+          new PeerRequest.Turn(PeerRequest.Turn.Step.TAKE, 3, BODY, 5),
           new PeerRequest.StoreBlob(BLOB, BODY),
           new PeerRequest.FetchBlob(BLOB),
           new PeerRequest.HoldsBlobs(1, 2),

@@ -59,13 +59,13 @@ final class TurnsTest {
   }
 
   @Test
-  void nodesTakeTurnsInTheOrderOfTheirRequestsAndLeaveNothingBehind() {
+  void theNodeWithTheOldestCallGoesNextAndNothingIsLeftBehind() {
     Turns leader = node("n1");
     Turns.Place first = join(leader, 0);
-    Turns.Place atLeaderAgain = join(leader, 1);
-    Turns.Place third = join(node("n3"), 3);
-    Turns.Place second = join(node("n2"), 2);
-    List<Turns.Place> order = List.of(first, third, second, atLeaderAgain);
+    Turns.Place atLeaderAgain = join(leader, 2 * PATIENT);
+    Turns.Place young = join(node("n3"), 3 * PATIENT);
+    Turns.Place old = join(node("n2"), PATIENT);
+    List<Turns.Place> order = List.of(first, old, atLeaderAgain, young);
     for (int i = 0; i < order.size(); i++) {
       assertThat(order.get(i).reached()).isDone();
       CompletableFuture<String> outcome = new CompletableFuture<>();
