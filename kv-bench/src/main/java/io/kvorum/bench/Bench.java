@@ -8,6 +8,7 @@ import io.kvorum.bench.contention.ContentionCommand;
 import io.kvorum.bench.failover.FailoverCommand;
 import io.kvorum.bench.fsm.FsmCommand;
 import io.kvorum.bench.fsync.FsyncCommand;
+import io.kvorum.bench.groups.GroupsCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.large.LargeCommand;
 import io.kvorum.bench.load.LoadCommand;
@@ -36,6 +37,7 @@ import picocli.CommandLine.Spec;
       FailoverCommand.class,
       FsmCommand.class,
       FsyncCommand.class,
+      GroupsCommand.class,
       LargeCommand.class,
       LoadCommand.class,
       MetricsCommand.class,

@@ -43,7 +43,7 @@ class KvorumReplica extends KvTarget {
     return node;
   }
 
-  private static String id(int number) {
+  static String id(int number) {
     return "n" + (number + 1);
   }
 

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.groups;
+
+import io.kvorum.api.KvException;
+import io.kvorum.bench.driver.FsyncProbe;
+import io.kvorum.bench.driver.Json;
+import io.kvorum.bench.driver.LoadFailedException;
+import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchmarkFailedException;
+import io.kvorum.bench.jmh.Folders;
+import io.kvorum.bench.jmh.RunFolders;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code kv bench groups}. */
+@Command(
+    name = "groups",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Measures a store over several groups: transactions over two groups beside those in one, a hot pair of keys,"
+          + " reads with few and many groups, and puts with three and six nodes. Leaves JSON in a folder."
+    })
+public final class GroupsCommand implements Callable<Integer> {
+
+  private static final List<String> PARTS = List.of("transactions", "reads", "puts");
+  private static final int FEW_GROUPS = 4;
+  private static final int MOST_GROUPS = 100;
+  private static final int MOST_CALLERS = 1_000;
+  private static final int MOST_ROUNDS = 100;
+  private static final int MOST_MILLIS = 60_000;
+  private static final int MOST_PUTS = 100_000;
+
+  @Mixin private RunFolders folders = new RunFolders();
+
+  @Option(
+      names = "--only",
+      paramLabel = "PART",
+      split = ",",
+      description = "Some of transactions, reads and puts. Default: all.")
+  private List<String> parts = new ArrayList<>(PARTS);
+
+  @Option(
+      names = "--callers",
+      paramLabel = "N",
+      defaultValue = "64",
+      description = "Threads that use disjoint keys. Default: ${DEFAULT-VALUE}.")
+  private int callers;
+
+  @Option(
+      names = "--groups",
+      paramLabel = "N",
+      defaultValue = "40",
+      description = "Groups of the large store of the reads. Default: ${DEFAULT-VALUE}.")
+  private int groups;
+
+  @Option(
+      names = "--puts",
+      paramLabel = "N",
+      defaultValue = "100",
+      description = "Puts of each group in a second. Default: ${DEFAULT-VALUE}.")
+  private int puts;
+
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      defaultValue = "3",
+      description = "Rounds of each case. Default: ${DEFAULT-VALUE}.")
+  private int rounds;
+
+  @Option(
+      names = "--round-millis",
+      paramLabel = "MS",
+      defaultValue = "2000",
+      description = "Length of a round. Default: ${DEFAULT-VALUE}.")
+  private int roundMillis;
+
+  @Option(
+      names = "--warmup-millis",
+      paramLabel = "MS",
+      defaultValue = "4000",
+      description = "Length of a round before the first. Default: ${DEFAULT-VALUE}.")
+  private int warmupMillis;
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Override
+  public Integer call() {
+    check("--callers", callers, 1, MOST_CALLERS);
+    check("--groups", groups, FEW_GROUPS, MOST_GROUPS);
+    check("--puts", puts, 1, MOST_PUTS);
+    check("--rounds", rounds, 1, MOST_ROUNDS);
+    check("--round-millis", roundMillis, 1, MOST_MILLIS);
+    check("--warmup-millis", warmupMillis, 0, MOST_MILLIS);
+    if (!PARTS.containsAll(parts)) {
+      throw new ParameterException(
+          spec().commandLine(),
+          "--only is " + String.join(",", parts) + ", allowed are " + String.join(", ", PARTS));
+    }
+    RunFolders.Places places = folders.prepare();
+    try {
+      Map<String, Object> report = new LinkedHashMap<>();
+      tell(report, "machine", Machine.here(FsyncProbe.medianMicros(places.stores())));
+      Path folder = Files.createTempDirectory(places.stores(), "groups-");
+      try {
+        measure(folder, places.results(), report);
+      } finally {
+        Folders.delete(folder);
+      }
+      Json.write(places.results().resolve("groups.json"), report);
+    } catch (IOException | LoadFailedException | KvException e) {
+      throw new BenchmarkFailedException("a measurement failed: " + e.getMessage(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new BenchmarkFailedException("interrupted", e);
+    }
+    return 0;
+  }
+
+  private void measure(Path folder, Path results, Map<String, Object> report)
+      throws IOException, InterruptedException {
+    Schedule schedule = new Schedule(warmupMillis / 1e3, rounds, roundMillis / 1e3);
+    if (parts.contains("transactions") || parts.contains("reads")) {
+      try (RoutedCluster few =
+          RoutedCluster.start(Files.createDirectory(folder.resolve("few")), FEW_GROUPS)) {
+        if (parts.contains("transactions")) {
+          tell(report, "transactions", TransactionRates.measure(few, callers, schedule));
+        }
+        if (parts.contains("reads")) {
+          Path many = Files.createDirectory(folder.resolve("many"));
+          tell(report, "reads", ReadCost.measure(few, FEW_GROUPS, many, groups, callers, schedule));
+        }
+      }
+    }
+    if (parts.contains("puts")) {
+      tell(report, "puts", PutCost.measure(folder, results, puts, schedule));
+    }
+  }
+
+  private void tell(Map<String, Object> report, String name, Object result) {
+    report.put(name, result);
+    PrintWriter out = spec().commandLine().getOut();
+    out.println(result);
+    out.flush();
+  }
+
+  private void check(String option, int value, int least, int most) {
+    if (value < least || value > most) {
+      throw new ParameterException(
+          spec().commandLine(), option + " is " + value + ", allowed are " + least + " to " + most);
+    }
+  }
+
+  private CommandSpec spec() {
+    if (spec == null) {
+      throw new IllegalStateException("not run through picocli");
+    }
+    return spec;
+  }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * {@code kv bench groups}: what a store over several groups costs. Each figure is a ratio to a
+ * control of the same run.
+ *
+ * <p>Transactions and reads run on three nodes in this JVM, with a thread for each caller and
+ * callers on all nodes. The processor time of a node needs a process for each node.
+ */
+@NullMarked
+package io.kvorum.bench.groups;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.groups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+final class GroupsCommandTest {
+
+  private final StringWriter out = new StringWriter();
+  private final StringWriter err = new StringWriter();
+
+  private int run(String... arguments) {
+    return new CommandLine(new GroupsCommand())
+        .setOut(new PrintWriter(out))
+        .setErr(new PrintWriter(err))
+        .execute(arguments);
+  }
+
+  @Test
+  void badOptionsAreRefusedWithASentence(@TempDir Path folder) {
+    assertThat(run("--groups=3", "--out=" + folder)).isEqualTo(2);
+    assertThat(run("--only=scans", "--out=" + folder)).isEqualTo(2);
+
+    assertThat(err.toString())
+        .contains(
+            "--groups is 3, allowed are 4 to 100",
+            "--only is scans, allowed are transactions, reads, puts");
+  }
+
+  @Test
+  @Tag("slow")
+  void aShortRunGivesTheFiguresOfTransactions(@TempDir Path folder) throws IOException {
+    JsonNode report = report(folder, "--only=transactions", "--round-millis=200");
+
+    assertThat(out.toString())
+        .contains("disjoint keys from 3 threads", "writes of one pair", "transactions of one pair");
+    assertThat(report.at("/transactions/twoGroups/entries").asDouble()).isPositive();
+    assertThat(report.has("reads")).isFalse();
+  }
+
+  @Test
+  @Tag("nightly")
+  void aShortRunGivesTheFiguresOfReadsAndPuts(@TempDir Path folder) throws IOException {
+    JsonNode report = report(folder, "--only=reads,puts", "--groups=5", "--round-millis=5000");
+
+    assertThat(report.at("/reads/many/perSecond").asDouble()).isPositive();
+    assertThat(report.at("/puts/six/microsPerPut").asDouble()).isPositive();
+  }
+
+  private JsonNode report(Path folder, String... options) throws IOException {
+    List<String> all = new ArrayList<>(List.of(options));
+    all.addAll(List.of("--out=" + folder, "--callers=3", "--rounds=1", "--warmup-millis=0"));
+    int exit = run(all.toArray(String[]::new));
+
+    assertThat(err.toString()).isEmpty();
+    assertThat(exit).isZero();
+    return new ObjectMapper().readTree(folder.resolve("groups.json").toFile());
+  }
+}
