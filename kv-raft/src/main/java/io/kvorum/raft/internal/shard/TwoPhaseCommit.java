@@ -269,8 +269,8 @@ final class TwoPhaseCommit {
     CompletableFuture<Boolean> paused = new CompletableFuture<>();
     if (mayWait(refusals)
         && coordinator.scheduler().retry(BACKOFF, retries, waitEnd, () -> paused.complete(true))) {
-      return paused.completeOnTimeout(
-          false, LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS); // the timer has closed
+      return Ticker.SYSTEM.completeOnTimeout(
+          paused, false, LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS); // the timer has closed
     }
     abort();
     Refusal first = refusals.get(0);
@@ -384,15 +384,17 @@ final class TwoPhaseCommit {
     CompletableFuture<Commit> whole = highest.thenApply(ts -> new Commit(ts, decided.position()));
     if (needsTimestamp) { // one below the commit of a part would promise that reads at it show the
       // write
-      return whole
-          .orTimeout(deadline.remainingNanos(), TimeUnit.NANOSECONDS)
+      return deadline
+          .ticker()
+          .orTimeout(whole, deadline.remainingNanos(), TimeUnit.NANOSECONDS)
           .exceptionallyCompose(error -> CompletableFuture.failedFuture(unconfirmed(error)));
     }
     // A read looks for parts that are not told yet, so a participant that is away need not hold the
     // caller up.
-    return whole
-        .exceptionally(error -> decided)
+    return deadline
+        .ticker()
         .completeOnTimeout(
+            whole.exceptionally(error -> decided),
             decided,
             Math.min(PATIENCE_MILLIS, deadline.remainingMillis() / 2),
             TimeUnit.MILLISECONDS);
