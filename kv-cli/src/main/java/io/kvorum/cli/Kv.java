@@ -21,6 +21,7 @@ import io.kvorum.cli.groups.GroupsCommand;
 import io.kvorum.cli.large.MoveLargeCommand;
 import io.kvorum.cli.locks.LocksCommand;
 import io.kvorum.cli.member.AddCommand;
+import io.kvorum.cli.member.DrainCommand;
 import io.kvorum.cli.member.InitCommand;
 import io.kvorum.cli.member.MembersCommand;
 import io.kvorum.cli.member.RemoveCommand;
@@ -64,6 +65,7 @@ import picocli.CommandLine.TypeConversionException;
       AddCommand.class,
       RemoveCommand.class,
       ReplaceCommand.class,
+      DrainCommand.class,
       GroupsCommand.class,
       RecoverCommand.class,
       GetCommand.class,

@@ -63,7 +63,11 @@ import java.util.function.Function;
  * <tr><td>kvorum.cluster.nodes.silent, kvorum.cluster.nodes.needed, kvorum.cluster.groups.lacking</td>
  *       <td>gauge</td><td>nodes that do not answer, nodes that cannot be stopped now, groups that
  *       lack replicas; NaN except on the node that runs the placement loop</td></tr>
- *   <tr><td>kvorum.certificate.remaining</td><td>gauge</td><td>until the certificate ends; missing
+ * <tr><td>kvorum.cluster.nodes.drained, kvorum.placement.copies, kvorum.placement.paused</td>
+ *     <td>gauge</td><td>nodes that get no replicas, copies under way, 1 while the loop is paused;
+ *     NaN on the same nodes</td></tr>
+ * <tr><td>kvorum.placement.steps</td><td>counter</td><td>by {@code kind}, as {@link io.kvorum.raft.KvCluster#steps}</td></tr>
+ * <tr><td>kvorum.certificate.remaining</td><td>gauge</td><td>until the certificate ends; missing
  *     without TLS</td></tr>
  * </table>
  *

@@ -33,8 +33,18 @@ interface Measured {
     return Optional.empty();
   }
 
+  /** The steps of the placement loop by kind; none for a further group. */
+  default Map<String, Long> steps() {
+    return Map.of();
+  }
+
   static Measured of(KvNode node) {
     return new Measured() {
+      @Override
+      public Map<String, Long> steps() {
+        return node.cluster().steps();
+      }
+
       @Override
       public Optional<ClusterStatus> cluster() {
         return node.cluster().lastStatus();

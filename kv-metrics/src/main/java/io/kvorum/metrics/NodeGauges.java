@@ -183,6 +183,29 @@ final class NodeGauges {
         "kvorum.cluster.groups.lacking",
         "Groups that lack replicas",
         status -> status.groups().stream().filter(group -> group.lacking() > 0).count());
+    count(
+        meters,
+        "kvorum.cluster.nodes.drained",
+        "Nodes that get no replicas",
+        status -> status.nodes().stream().filter(ClusterStatus.Node::isDrained).count());
+    count(
+        meters,
+        "kvorum.placement.copies",
+        "Copies of groups that are under way",
+        status -> status.groups().stream().filter(group -> group.incoming().isPresent()).count());
+    count(
+        meters,
+        "kvorum.placement.paused",
+        "Whether the placement loop is paused",
+        status -> status.isPaused() ? 1L : 0L);
+    for (String kind : readings.steps().keySet()) {
+      meters.counter(
+          "kvorum.placement.steps",
+          "Steps of the placement loop on this node",
+          Tags.of("kind", kind),
+          readings,
+          r -> r.steps().getOrDefault(kind, 0L));
+    }
   }
 
   private void count(

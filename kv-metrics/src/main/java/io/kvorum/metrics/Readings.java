@@ -81,6 +81,11 @@ final class Readings {
     return number(any -> replica.cluster().map(count).orElse(null));
   }
 
+  /** The steps of the placement loop, by kind. */
+  Map<String, Long> steps() {
+    return replica.steps();
+  }
+
   /** 1 for yes. */
   Supplier<Number> answer(Function<Measured, HealthAnswer> question) {
     return () -> question.apply(replica).isYes() ? 1 : 0;

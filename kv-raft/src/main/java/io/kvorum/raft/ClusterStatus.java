@@ -17,11 +17,13 @@ public final class ClusterStatus {
   private final List<Node> nodes;
   private final List<Group> groups;
   private final String activity;
+  private final boolean isPaused;
 
-  ClusterStatus(List<Node> nodes, List<Group> groups, String activity) {
+  ClusterStatus(List<Node> nodes, List<Group> groups, String activity, boolean isPaused) {
     this.nodes = List.copyOf(nodes);
     this.groups = List.copyOf(groups);
     this.activity = activity;
+    this.isPaused = isPaused;
   }
 
   /** All nodes, in the order of their ids. */
@@ -37,6 +39,11 @@ public final class ClusterStatus {
   /** What the placement loop does, or what holds it up, as a text for people. */
   public String activity() {
     return activity;
+  }
+
+  /** Whether the placement loop is {@linkplain KvCluster#pause paused}. */
+  public boolean isPaused() {
+    return isPaused;
   }
 
   /**
@@ -126,6 +133,11 @@ public final class ClusterStatus {
       return isUp;
     }
 
+    /** Whether it is marked as {@linkplain KvCluster#drain drained}; it may still vote. */
+    public boolean isDrained() {
+      return isDrained;
+    }
+
     /** The names of the groups of which it is a voter; that of the first group is empty. */
     public List<String> votesIn() {
       return votesIn;
@@ -165,6 +177,11 @@ public final class ClusterStatus {
     /** Its leader; empty if none has answered. */
     public Optional<String> leader() {
       return Optional.ofNullable(seen.leader());
+    }
+
+    /** The node that is getting a copy; empty if none is. */
+    public Optional<String> incoming() {
+      return Optional.ofNullable(seen.incoming());
     }
 
     /** How many voters that answer and have caught up it has fewer than it should. */

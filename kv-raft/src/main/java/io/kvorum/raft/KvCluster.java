@@ -18,15 +18,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
  * The state of the whole cluster, and the controls of the loop that places its replicas. Any node
- * will do for each call. All calls but {@link #status} and {@link #lastStatus} need {@link
- * KvNode.Builder#replicas}, and throw InvalidArgumentException without it. Their effect is stored
- * in the first group; they throw UnavailableException if that group does not answer.
+ * will do for each call. All calls but {@link #status}, {@link #lastStatus} and {@link #steps} need
+ * {@link KvNode.Builder#replicas}, and throw InvalidArgumentException without it. Their effect is
+ * stored in the first group; they throw UnavailableException if that group does not answer.
  *
  * <pre>{@code
  * KvCluster cluster = node.cluster();
@@ -72,6 +73,22 @@ public final class KvCluster {
    */
   public Optional<ClusterStatus> lastStatus() {
     return loop.newest();
+  }
+
+  /**
+   * How many steps the placement loop has taken on this node since its start, by kind. Never
+   * blocks.
+   *
+   * <ul>
+   *   <li>{@code add}, {@code remove}: a node was told to become a voter, or has lost its vote.
+   *   <li>{@code cancel}: a copy was given up.
+   *   <li>{@code lead}: leadership was moved.
+   *   <li>{@code forget}: a lost node was taken out of the cluster.
+   *   <li>{@code failed}: an attempt has failed, and is repeated. That is usual during elections.
+   * </ul>
+   */
+  public SortedMap<String, Long> steps() {
+    return loop.counts();
   }
 
   /**
@@ -136,22 +153,45 @@ public final class KvCluster {
   /**
    * Moves all votes and all replicas of placed groups away from a node, and waits until that is
    * done. The node goes on serving calls. It gets no replicas until {@link #undrain}, or until it
-   * has been silent for the repair delay.
+   * has been silent for the repair delay. A node that is down can be drained too: its replicas are
+   * then replaced without that delay.
    *
    * @throws InvalidArgumentException if the cluster has no such node
    * @throws UnavailableException if the node still votes at the timeout, for example because too
    *     few other nodes run. The drain goes on
    */
   public void drain(String node, Duration timeout) {
+    ArgumentChecks.notNull(node, "node");
+    drain(List.of(node), timeout);
+  }
+
+  /** The same for several nodes, none of which gets a replica of another one. */
+  void drain(List<String> nodes, Duration timeout) {
     Deadline deadline = Deadline.after(timeout);
-    checkNode(node);
+    checkPlaced();
+    nodes.forEach(this::checkNode);
     PlacementProto unused =
-        change(deadline, catalog -> catalog.content().toBuilder().putDrained(node, true));
+        change(
+            deadline,
+            catalog -> {
+              PlacementProto.Builder next = catalog.content().toBuilder();
+              nodes.forEach(node -> next.putDrained(node, true));
+              return next;
+            });
+    for (String node : nodes) {
+      awaitDrained(node, deadline);
+    }
+  }
+
+  /* A copy that is on its way to the node could still make it a voter. */
+  private void awaitDrained(String node, Deadline deadline) {
     while (true) {
       ClusterStatus status = status();
       List<String> left =
           status.groups().stream()
-              .filter(group -> group.voters().contains(node))
+              .filter(
+                  group ->
+                      group.voters().contains(node) || group.incoming().equals(Optional.of(node)))
               .map(group -> group.name().isEmpty() ? "the first group" : group.name())
               .toList();
       if (left.isEmpty()) {
@@ -213,8 +253,6 @@ public final class KvCluster {
   }
 
   private void checkNode(String node) {
-    ArgumentChecks.notNull(node, "node");
-    checkPlaced();
     if (!first.seat().members().known().containsKey(node)) {
       boolean unused = status().canStop(node); // a further group may still count it
     }

@@ -25,15 +25,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +52,7 @@ final class PlacementLoop {
 
   private static final Logger LOG = LoggerFactory.getLogger(PlacementLoop.class);
   private static final Duration STEP = Duration.ofSeconds(10);
+  private static final String FAILED = "failed";
 
   private final Host host;
   private final Replica first;
@@ -54,6 +60,7 @@ final class PlacementLoop {
   private final Placement placement;
   private final Sharding sharding;
   private final ExecutorService thread;
+  private final SortedMap<String, Long> counts = new ConcurrentSkipListMap<>();
   private volatile boolean closed;
   private volatile @Nullable ClusterStatus newest;
 
@@ -69,6 +76,8 @@ final class PlacementLoop {
     this.placement = placement;
     this.sharding = sharding;
     this.thread = Threads.pool("kvorum-" + host.id() + "-placement", 1);
+    Stream.of(Step.Kind.values()).forEach(kind -> counts.put(countedAs(kind), 0L));
+    counts.put(FAILED, 0L);
   }
 
   /** Begins, if replicas are placed; once. */
@@ -89,6 +98,15 @@ final class PlacementLoop {
     return closed || !first.server().isReadyLeader()
         ? Optional.empty()
         : Optional.ofNullable(newest);
+  }
+
+  /** See {@link KvCluster#steps}. */
+  SortedMap<String, Long> counts() {
+    return new TreeMap<>(counts);
+  }
+
+  private static String countedAs(Step.Kind kind) {
+    return kind.name().toLowerCase(Locale.ROOT);
   }
 
   private void later() {
@@ -131,6 +149,7 @@ final class PlacementLoop {
         LOG.info("{}: {}", host.id(), why);
       }
       trouble = why;
+      counts.merge(FAILED, 1L, Long::sum);
       placement.tell(why);
     }
   }
@@ -214,8 +233,8 @@ final class PlacementLoop {
                   .collect(Collectors.joining(",")));
     } else {
       // The catalog may still name a voter that was just removed.
-      survey.census().named(name).stream()
-          .findFirst()
+      survey
+          .view(name)
           .filter(view -> view.has(host.id()) || placed.getIncoming().equals(host.id()))
           .ifPresent(groups::join);
     }
@@ -329,12 +348,27 @@ final class PlacementLoop {
         parts.add("copying group " + group.name() + " to " + group.incoming());
       }
     }
+    if (parts.isEmpty()) {
+      Stream.concat(Stream.of(layout.first()), layout.groups().stream())
+          .forEach(group -> obstacle(layout, group).ifPresent(parts::add));
+    }
     for (Layout.Node node : layout.nodes().values()) {
       if (node.presence() == Layout.Presence.AWAY) {
         parts.add("waiting up to " + catalog.repairDelay().toSeconds() + " s for " + node.id());
       }
     }
     return parts.isEmpty() ? "idle" : String.join("; ", parts);
+  }
+
+  /* Of a group that gets no step, while no copy is under way. */
+  private static Optional<String> obstacle(Layout layout, Layout.Group group) {
+    String name = group.isFirst() ? "the first group" : "group " + group.name();
+    if (!group.hasQuorum()) {
+      return Optional.of("waiting: " + name + " has no quorum");
+    }
+    return PlacementPlan.lacksVoters(layout, group)
+        ? Optional.of("waiting: no node can take a replica of " + name)
+        : Optional.empty();
   }
 
   private void take(Step step, Survey survey) {
@@ -345,12 +379,14 @@ final class PlacementLoop {
       takeInFirst(step, survey);
     } else if (step.kind() == Step.Kind.REMOVE) {
       // Its calls would fail with its replica, so it first learns from the catalog to ask others.
-      if (!survey.servesOwnCalls(node, step.group())) {
-        askLeader(step.group(), survey, new PeerRequest.RemoveMember(node, millis));
+      if (survey.servesOwnCalls(node, step.group())) {
+        return;
       }
+      askLeader(step.group(), survey, new PeerRequest.RemoveMember(node, millis));
     } else if (step.kind() == Step.Kind.LEAD) {
       askLeader(step.group(), survey, new PeerRequest.Transfer(node, millis));
     }
+    counts.merge(countedAs(step.kind()), 1L, Long::sum);
   }
 
   private void takeInFirst(Step step, Survey survey) {

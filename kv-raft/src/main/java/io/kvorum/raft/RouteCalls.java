@@ -7,6 +7,7 @@ import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
+import io.kvorum.raft.internal.protocol.NodeProto.DrainProto;
 import io.kvorum.raft.internal.protocol.NodeProto.GroupStepProto;
 import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
@@ -18,7 +19,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.Executor;
 
-/** Answers the calls of {@code kv groups}, which look at the routes or change them. */
+/** Answers the calls of {@code kv} about the whole cluster: its routes and its placement. */
 final class RouteCalls {
 
   private RouteCalls() {}
@@ -31,6 +32,7 @@ final class RouteCalls {
         call -> ResultProto.newBuilder().putAllFacts(groups.cluster().status().lines()));
     dispatcher.onCall(KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment()));
     dispatcher.onCall(KindCase.GROUP_STEP, threads, call -> take(groups, call.getGroupStep()));
+    dispatcher.onCall(KindCase.DRAIN, threads, call -> drain(groups.cluster(), call.getDrain()));
     dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
     dispatcher.onCall(
         KindCase.MOVE,
@@ -57,6 +59,15 @@ final class RouteCalls {
           groups.balance(Duration.ofMillis(call.getBalance()));
           return ResultProto.newBuilder();
         });
+  }
+
+  private static ResultProto.Builder drain(KvCluster cluster, DrainProto drain) {
+    if (drain.getUndo()) {
+      drain.getNodesList().forEach(cluster::undrain);
+    } else {
+      cluster.drain(drain.getNodesList(), Duration.ofMillis(drain.getTimeoutMillis()));
+    }
+    return ResultProto.newBuilder();
   }
 
   private static ResultProto.Builder ranges(KvGroups groups) {

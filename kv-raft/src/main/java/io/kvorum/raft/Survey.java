@@ -121,14 +121,34 @@ final class Survey {
 
   /** The voters of a further group: as its replicas tell them, or else as the catalog does. */
   Map<String, String> addresses(String name) {
+    return view(name)
+        .<Map<String, String>>map(Census.View::members)
+        .orElse(placed(name).getVotersMap());
+  }
+
+  /**
+   * The newest view of a further group. A node that was away may bring a group of its own with the
+   * name of a placed one. That view does not count while the placed group may exist.
+   */
+  Optional<Census.View> view(String name) {
+    Set<String> placed = placed(name).getVotersMap().keySet();
+    boolean mayBeUntold =
+        placed(name).getFounding()
+            || placed.stream()
+                .anyMatch(node -> members.containsKey(node) && !census.hasAnswered(node));
     List<Census.View> views = census.named(name);
-    if (!views.isEmpty()) {
-      return views.get(0).members();
-    }
-    return catalog
-        .content()
-        .getGroupsOrDefault(name, PlacementProto.Group.getDefaultInstance())
-        .getVotersMap();
+    return views.stream()
+        .filter(view -> view.hasAnyOf(placed))
+        .findFirst()
+        .or(
+            () ->
+                views.stream()
+                    .filter(view -> view.members().size() > 1 || !mayBeUntold)
+                    .findFirst());
+  }
+
+  private PlacementProto.Group placed(String name) {
+    return catalog.content().getGroupsOrDefault(name, PlacementProto.Group.getDefaultInstance());
   }
 
   Layout.Group first() {
@@ -153,11 +173,7 @@ final class Survey {
             .filter(node -> fact(node, STATE + name).equals(Optional.of(LEADS)))
             .findFirst()
             .orElse(null);
-    String incoming =
-        catalog
-            .content()
-            .getGroupsOrDefault(name, PlacementProto.Group.getDefaultInstance())
-            .getIncoming();
+    String incoming = placed(name).getIncoming();
     return new Layout.Group(
         name,
         itsVoters,
@@ -224,7 +240,7 @@ final class Survey {
                 : fact(leader, ACTIVITY)
                     .filter(text -> !text.isEmpty())
                     .orElse("waiting: " + leader + " has not begun to place replicas");
-    return new ClusterStatus(nodes, groups, activity);
+    return new ClusterStatus(nodes, groups, activity, catalog.content().getPaused());
   }
 
   private int wanted(Layout.Group group) {

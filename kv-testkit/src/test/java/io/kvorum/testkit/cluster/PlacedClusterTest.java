@@ -16,6 +16,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.ClusterStatus;
+import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import java.nio.file.Path;
@@ -57,6 +58,8 @@ final class PlacedClusterTest {
   private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean writes = new AtomicBoolean(true);
   private CompletableFuture<Void> writer = CompletableFuture.completedFuture(null);
+
+  private int replicas = 3;
 
   @AfterEach
   void closeAll() {
@@ -155,6 +158,75 @@ final class PlacedClusterTest {
     assertNothingLost(node(1).groups().sharded());
   }
 
+  @Test
+  void anOutdatedCopyMakesWayForANewOne() {
+    builder(0).replicas(3).init();
+    start(0, 1, 2);
+    node(0).cluster().createGroup("a", PATIENCE);
+    until(() -> node(2).groups().all().containsKey("a"));
+    awaitVoters(FIRST_THREE);
+
+    stop(2);
+    node(0).groups().get("a").removeMember("kv-2", PATIENCE);
+    var unused = node(0).groups().get("a").kv().put(bytes("later"), bytes("x"));
+    start(2); // its copy counts it as a voter, and only two others have the data
+    awaitVoters(FIRST_THREE);
+    assertThat(node(2).groups().get("a").kv().get(bytes("later"))).isEqualTo(bytes("x"));
+  }
+
+  @Test
+  void groupsThatWereMadeByHandAreLeftAlone() {
+    replicas = 1;
+    builder(0).init();
+    start(0, 1, 2, 3);
+    String members =
+        IntStream.of(0, 1, 3)
+            .mapToObj(i -> "kv-" + i + "=" + addresses.get(i))
+            .collect(Collectors.joining(","));
+    IntStream.of(0, 1, 3).forEach(i -> node(i).groups().add("shared", members));
+    until(() -> node(3).groups().get("shared").ready().isYes());
+    KvGroup own = node(2).groups().add("a", "kv-2=" + addresses.get(2));
+    var unused = own.kv().put(bytes("own"), bytes("x"));
+
+    // The loop would forget kv-3 before kv-2.
+    stop(3, 2);
+    node(0).cluster().setRepairDelay(Duration.ofSeconds(1));
+    until(() -> !node(0).members().containsKey("kv-2"));
+    node(0).cluster().setRepairDelay(Duration.ofHours(1));
+    assertThat(node(0).members()).containsKey("kv-3");
+    assertThat(node(0).groups().get("shared").members()).containsKey("kv-3");
+
+    // Its group has the name of a placed one now, and the later log entry with members.
+    start(3);
+    node(0).cluster().createGroup("a", PATIENCE);
+    start(2);
+    for (int i = 0; node(2).groups().all().keySet().stream().allMatch("a"::equals); i++) {
+      node(0).cluster().createGroup("b" + i, PATIENCE); // until its loop has passed "a"
+    }
+    assertThat(node(2).groups().get("a").kv().get(bytes("own"))).isEqualTo(bytes("x"));
+    assertThat(node(0).cluster().status().groups())
+        .filteredOn(group -> group.name().equals("a"))
+        .flatExtracting(ClusterStatus.Group::voters)
+        .hasSize(1)
+        .doesNotContain("kv-2");
+  }
+
+  @Test
+  void aLearnerFindsNodesThatHaveMovedAndOutlivesItsRemoval() {
+    replicas = 1;
+    builder(0).init();
+    start(0, 3);
+
+    stop(0); // and back at the second seed; it greets no learner
+    nodes.put(0, builder(0).peer("kv-0", addresses.get(1)).replicas(1).start());
+    var unused = node(3).kv().put(bytes("moved"), bytes("x"));
+
+    node(3).removeMember("kv-3", PATIENCE);
+    stop(3);
+    start(3); // on the volume that it has kept
+    assertThat(node(3).kv().get(bytes("moved"))).isEqualTo(bytes("x"));
+  }
+
   private KvNode.Builder plain(int i) {
     return KvNode.builder()
         .dataDir(folder.resolve("kv-" + i))
@@ -167,7 +239,7 @@ final class PlacedClusterTest {
   }
 
   private void start(int... numbers) {
-    IntStream.of(numbers).forEach(i -> nodes.put(i, builder(i).replicas(3).start()));
+    IntStream.of(numbers).forEach(i -> nodes.put(i, builder(i).replicas(replicas).start()));
     IntStream.of(numbers).forEach(i -> until(() -> node(i).ready().isYes()));
   }
 

@@ -23,10 +23,10 @@ import java.util.stream.Stream;
  * The next steps towards the wanted placement, as a pure function of a {@link Layout}.
  *
  * <ol>
- *   <li>A group gets one step at a time, and none without a quorum.
+ *   <li>A group gets one change of its voters at a time, and no step without a quorum.
  *   <li>A voter that runs is removed only when the wanted number of others have caught up.
  *   <li>A lost voter is removed only when its successor has caught up.
- *   <li>A node that is away but not lost causes no copy and no removal.
+ *   <li>A node that is away, but neither lost nor drained, causes no copy and no removal.
  *   <li>At most {@value #MOST_COPIES} copies are under way, and one to each node.
  * </ol>
  */
@@ -93,6 +93,11 @@ public final class PlacementPlan {
         && (group.healthy() >= replicas || node.equals(group.incoming()));
   }
 
+  /** Whether a group has fewer voters than wanted, besides those that are drained or lost. */
+  public static boolean lacksVoters(Layout layout, Group group) {
+    return new PlacementPlan(layout).lacksVoters(group);
+  }
+
   /** The member that should take leadership over: one that leads at least two groups fewer. */
   public static Optional<String> idlerLeader(
       String leader, Collection<String> able, ToIntFunction<String> led) {
@@ -139,7 +144,8 @@ public final class PlacementPlan {
                       lost.isPresent() ? Step.Kind.REMOVE : Step.Kind.ADD,
                       first,
                       lost.orElse(node)));
-    } else if (isCalm()) {
+    } else {
+      // It needs no copy, so it does not wait for calm: the highest numbers may go next.
       improvement(first).ifPresent(node -> take(Step.Kind.ADD, first, node));
     }
   }
@@ -164,7 +170,7 @@ public final class PlacementPlan {
     boolean isSafe =
         isLost(surplus)
             ? staying.stream().allMatch(node -> group.caughtUp().contains(node) || !isUp(node))
-            : isUp(surplus)
+            : (isUp(surplus) || layout.node(surplus).isDrained())
                 && staying.stream().filter(group.caughtUp()::contains).count() >= layout.replicas();
     if (group.hasQuorum() && isSafe) {
       take(Step.Kind.REMOVE, group, surplus);
@@ -312,8 +318,8 @@ public final class PlacementPlan {
           .filter(this::isLost)
           .filter(node -> !layout.first().voters().contains(node))
           .filter(node -> layout.groups().stream().noneMatch(group -> future(group).contains(node)))
-          .max(BY_NAME)
-          .ifPresent(node -> take(Step.Kind.FORGET, layout.first(), node));
+          .sorted(BY_NAME.reversed())
+          .forEach(node -> take(Step.Kind.FORGET, layout.first(), node));
     }
   }
 

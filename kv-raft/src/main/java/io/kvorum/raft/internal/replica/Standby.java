@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.replica;
 
+import io.kvorum.api.GroupMember;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.NodeSettings;
@@ -20,6 +21,9 @@ import java.util.function.Function;
 /**
  * Keeps a node in its first group while replicas are placed, with or without a vote. A node that
  * the leader does not count, because it was away for long, asks to be a learner again.
+ *
+ * <p>A node that starts at another address tells the voters only. So a learner keeps asking the
+ * leader where the members are.
  */
 final class Standby {
 
@@ -56,30 +60,60 @@ final class Standby {
   private void look() {
     boolean isCounted =
         server.leader().isPresent() && seat.members().all().containsKey(server.self());
-    if (isCounted
+    if ((isCounted && !server.isLearner())
         || !server.isAlive()
         || !seat.eligibility().isComplete()
         || asking.getAndSet(true)) {
       return;
     }
+    CompletableFuture<Void> unused =
+        server
+            .leader()
+            .filter(leader -> isCounted)
+            .map(
+                leader ->
+                    members(leader)
+                        .thenAccept(this::follow)
+                        .exceptionallyCompose(silence -> search()))
+            .orElseGet(this::search)
+            .whenComplete((nothing, error) -> asking.set(false));
+  }
+
+  /* Asks all known nodes and the seeds for the leader. */
+  private CompletableFuture<Void> search() {
     Set<String> addresses = new TreeSet<>(seat.members().known().values());
     addresses.addAll(settings.join());
     addresses.remove(settings.self().address());
     Set<String> leaders = ConcurrentHashMap.newKeySet();
-    CompletableFuture<Void> unused =
-        each(
-                addresses,
-                address ->
-                    members(address)
-                        .thenAccept(
-                            told ->
-                                told.members().values().stream()
-                                    .filter(
-                                        member ->
-                                            member.leads() && !member.id().equals(server.self()))
-                                    .forEach(member -> leaders.add(member.address()))))
-            .thenCompose(nothing -> each(leaders, this::rejoin))
-            .whenComplete((nothing, error) -> asking.set(false));
+    return each(
+            addresses,
+            address ->
+                members(address)
+                    .thenAccept(
+                        told ->
+                            told.members().values().stream()
+                                .filter(
+                                    member -> member.leads() && !member.id().equals(server.self()))
+                                .forEach(member -> leaders.add(member.address()))))
+        .thenCompose(nothing -> each(leaders, this::rejoin));
+  }
+
+  private void follow(PeerAnswer.Members told) {
+    GroupMember teller = told.members().get(told.self());
+    if (teller == null || !teller.leads()) {
+      return;
+    }
+    seat.members()
+        .all()
+        .forEach(
+            (id, address) -> {
+              GroupMember member = told.members().get(id);
+              if (member != null
+                  && !id.equals(server.self())
+                  && !member.address().equals(address)) {
+                seat.port().follow(id, member.address());
+              }
+            });
   }
 
   /* Never fails: the next look asks again. */
@@ -94,6 +128,7 @@ final class Standby {
     return members(leader)
         .thenCompose(
             told -> {
+              follow(told);
               seat.eligibility()
                   .follows(told.addresses().keySet()); // its log may name none of them
               return ask(

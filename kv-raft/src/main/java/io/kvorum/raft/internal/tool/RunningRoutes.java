@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.tool;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.DrainProto;
 import io.kvorum.raft.internal.protocol.NodeProto.GroupStepProto;
 import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
@@ -106,6 +107,17 @@ public final class RunningRoutes {
   /** See {@link io.kvorum.raft.KvGroups#balance}. */
   public void balance() {
     Object unused = ask(CallEffect.CHANGES, CallProto.newBuilder().setBalance(timeout.toMillis()));
+  }
+
+  /**
+   * See {@link io.kvorum.raft.KvCluster#drain}.
+   *
+   * @param undo whether the nodes may have replicas again instead
+   */
+  public void drain(List<String> ids, boolean undo) {
+    DrainProto.Builder drain =
+        DrainProto.newBuilder().addAllNodes(ids).setUndo(undo).setTimeoutMillis(timeout.toMillis());
+    Object unused = ask(CallEffect.CHANGES, CallProto.newBuilder().setDrain(drain));
   }
 
   private ResultProto ask(CallEffect effect, CallProto.Builder call) {

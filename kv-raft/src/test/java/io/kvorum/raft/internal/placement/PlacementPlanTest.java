@@ -112,6 +112,27 @@ final class PlacementPlanTest {
   }
 
   @Test
+  void aDrainedNodeThatIsDownIsReplacedWithoutTheDelay() {
+    Cluster cluster = new Cluster(SEED, 4, 8, 0);
+    cluster.settle();
+    cluster.set("kv-1", Presence.AWAY, true);
+    cluster.converge();
+    assertThat(cluster.all())
+        .allMatch(group -> group.voters.equals(Set.of("kv-0", "kv-2", "kv-3")));
+  }
+
+  @Test
+  void theLowestNumbersVoteAgainWhileALearnerIsAway() {
+    Cluster cluster = new Cluster(SEED, 5, 0, 0);
+    cluster.set("kv-1", Presence.UP, true);
+    cluster.settle();
+    cluster.set("kv-1", Presence.UP, false);
+    cluster.set("kv-4", Presence.AWAY, false);
+    cluster.converge();
+    assertThat(cluster.first.voters).containsExactly("kv-0", "kv-1", "kv-2");
+  }
+
+  @Test
   void aCopyIsKeptWhileTheGroupLacksReplicas() {
     Set<String> voters = Set.of("a", "b", "c");
     assertThat(PlacementPlan.mayDiscard(new Layout.Group("g", voters, voters, "a", null), "d", 3))
@@ -220,6 +241,10 @@ final class PlacementPlanTest {
 
     void settle() {
       endRestarts();
+      converge();
+    }
+
+    void converge() {
       int rounds = 0;
       while (round()) {
         assertThat(++rounds).as("rounds with seed %s", seed).isLessThan(2_000);
@@ -270,10 +295,10 @@ final class PlacementPlanTest {
         case CANCEL -> group.incoming = null;
         case REMOVE -> {
           group.voters.remove(id);
-          assertThat(node(id).presence()).isNotEqualTo(Presence.AWAY);
+          assertThat(node(id).presence() != Presence.AWAY || node(id).isDrained()).isTrue();
           assertThat(seen(group).healthy())
               .as("%s, seed %s", step, seed)
-              .isGreaterThanOrEqualTo(node(id).presence() == Presence.UP ? REPLICAS : 2);
+              .isGreaterThanOrEqualTo(node(id).presence() == Presence.LOST ? 2 : REPLICAS);
         }
         case LEAD -> group.leader = id;
         case FORGET -> {

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.member;
+
+import io.kvorum.raft.internal.tool.RunningGroup;
+import io.kvorum.raft.internal.tool.RunningRoutes;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kv drain}. */
+@Command(
+    name = "drain",
+    mixinStandardHelpOptions = true,
+    description =
+        "Moves all replicas away from nodes, and waits until they can be stopped for good.",
+    footer = {
+      "",
+      "The cluster must place its replicas itself. After a timeout the drain goes on: repeat the"
+          + " command to wait for it."
+    })
+public final class DrainCommand implements Runnable {
+
+  @Parameters(arity = "1..*", paramLabel = "ID", description = "the nodes, running or not")
+  private List<String> ids = List.of();
+
+  @Option(names = "--undo", description = "let the nodes have replicas again")
+  private boolean undo;
+
+  @Mixin private MemberOptions nodes = new MemberOptions();
+
+  @Override
+  public void run() {
+    try (RunningGroup running = nodes.connect()) {
+      new RunningRoutes(running, nodes.timeout()).drain(ids, undo);
+    }
+  }
+}
