@@ -41,6 +41,10 @@ jobs:
           if-no-files-found: ignore
 
   chaos:
+    strategy:
+      fail-fast: false
+      matrix:
+        flags: ['', '--placement']
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
@@ -53,11 +57,11 @@ jobs:
       - name: Build, with the analysis of the benchmark peers too
         run: mvn -B -ntp -Ppeers process-classes
       - name: An hour of faults
-        run: ./kv chaos --minutes 60 --dir target/chaos
+        run: ./kv chaos --minutes 60 ${{ matrix.flags }} --dir target/chaos
       - name: Keep the data and logs of a failure
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: nightly-chaos
+          name: nightly-chaos${{ matrix.flags }}
           path: target/chaos/
           if-no-files-found: ignore

@@ -94,6 +94,13 @@ public final class ChaosCommand implements Callable<Integer> {
   private @Nullable Boolean sharded;
 
   @Option(
+      names = "--placement",
+      description =
+          "All nodes have one configuration, and the cluster places its replicas itself. Without a"
+              + " seed list, its seeds are one DNS name.")
+  private boolean placement;
+
+  @Option(
       names = "--calls",
       paramLabel = "N",
       defaultValue = "200",
@@ -141,7 +148,7 @@ public final class ChaosCommand implements Callable<Integer> {
   }
 
   private ChaosSetup setup(long chosen) {
-    ChaosSetup setup = ChaosSetup.drawn(chosen);
+    ChaosSetup setup = ChaosSetup.drawn(chosen).withPlacement(placement);
     setup = origin == null ? setup : setup.withOrigin(origin);
     setup = seedList == null ? setup : setup.withSeedList(seedList);
     try {

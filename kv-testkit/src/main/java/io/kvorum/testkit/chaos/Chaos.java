@@ -42,8 +42,12 @@ import org.jspecify.annotations.Nullable;
 public final class Chaos {
 
   private static final int FAULTS_A_ROUND = 4;
-  static final int HOSTS = 7;
-  private static final int REPLICAS = 3;
+  private static final int HOSTS = 7;
+
+  /** With placement: six nodes can be replaced by hosts with new names. */
+  static final int MOST_HOSTS = 12;
+
+  static final int REPLICAS = 3;
   private static final long CALM_MILLIS = 500;
 
   /**
@@ -131,7 +135,10 @@ public final class Chaos {
     boolean delaysFsync =
         options.faults().stream().anyMatch(Fault::delaysFsync)
             && SlowDiskHosts.unavailable().isEmpty();
-    try (RelayedHosts hosts = RelayedHosts.create(folder, HOSTS);
+    try (RelayedHosts hosts =
+            setup.isPlaced()
+                ? RelayedHosts.createService(folder, MOST_HOSTS)
+                : RelayedHosts.create(folder, HOSTS);
         SlowDiskHosts disks = delaysFsync ? SlowDiskHosts.create(folder, hosts) : null;
         ProcessCluster cluster =
             ProcessCluster.start(
@@ -152,7 +159,7 @@ public final class Chaos {
   }
 
   private @Nullable String harm(ProcessCluster cluster, Operator operator, FaultMaker maker) {
-    Nodes nodes = new Nodes(cluster);
+    Nodes nodes = operator.nodes();
     try {
       operator.found(replicas);
       nodes.awaitWhole();
@@ -223,7 +230,7 @@ public final class Chaos {
             make(maker, step);
           }
         }
-        new Nodes(cluster).awaitWhole();
+        operator.nodes().awaitWhole();
         history = round.end();
       } catch (AssertionError | RuntimeException e) {
         keep(round.soFar(), number);

@@ -53,6 +53,9 @@ final class ChaosReplica {
 
   static final String OPTIONAL_TLS = "optional-tls";
 
+  /** The setting of a cluster that places its replicas itself. */
+  static final String PLACED = "replicas=" + Chaos.REPLICAS;
+
   /** Begins a last argument that takes the place of the group. */
   static final String GROUP = "group=";
 
@@ -104,7 +107,8 @@ final class ChaosReplica {
     questions.put("PAY", (node, words) -> pay(store.apply(node), words));
     questions.put("PUT-LARGE", (node, words) -> putLarge(store.apply(node), words));
     questions.put("CHECK-LARGE", (node, words) -> checkLarge(store.apply(node), words));
-    questions.putAll(new OperatorWords(Path.of(arguments[2])).questions());
+    questions.putAll(
+        new OperatorWords(Path.of(arguments[2]), List.of(arguments).contains(PLACED)).questions());
     questions.putAll(new ServiceWords(store).questions());
     questions.putAll(more);
     int code = ReplicaProgram.run(arguments, settings, store, questions);

@@ -3,9 +3,12 @@ package io.kvorum.testkit.chaos;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.testkit.powerloss.SlowDiskHosts;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster that is harmed: how it came to be, and what it uses. Immutable.
@@ -29,22 +32,38 @@ public final class ChaosSetup {
     RECOVERED
   }
 
+  /**
+   * The size of a cluster that places its replicas itself.
+   *
+   * @param mostNodes to which it is scaled
+   * @param groups of its store, if that has several: 2 to 8
+   * @param settings of its nodes, in the place of the usual ones
+   */
+  record Placed(int mostNodes, int groups, List<String> settings) {}
+
   /** One listed group in plain text, without backups. */
-  static final ChaosSetup PLAIN = new ChaosSetup(Origin.LISTED, false, false, false, false);
+  static final ChaosSetup PLAIN = new ChaosSetup(Origin.LISTED, false, false, false, false, null);
 
   private final Origin origin;
   private final boolean seedList;
   private final boolean tls;
   private final boolean sharded;
   private final boolean backups;
+  private final @Nullable Placed placed;
 
   private ChaosSetup(
-      Origin origin, boolean seedList, boolean tls, boolean sharded, boolean backups) {
+      Origin origin,
+      boolean seedList,
+      boolean tls,
+      boolean sharded,
+      boolean backups,
+      @Nullable Placed placed) {
     this.origin = origin;
     this.seedList = seedList;
     this.tls = tls;
     this.sharded = sharded;
     this.backups = backups;
+    this.placed = placed;
   }
 
   /** The setup that follows from a seed. It has no TLS on a machine without {@code openssl}. */
@@ -55,12 +74,13 @@ public final class ChaosSetup {
         random.nextBoolean(),
         random.nextBoolean() && Certificates.canBeMade(),
         random.nextBoolean(),
-        true);
+        true,
+        null);
   }
 
   /** The same with another origin. */
   public ChaosSetup withOrigin(Origin other) {
-    return new ChaosSetup(other, seedList, tls, sharded, backups);
+    return new ChaosSetup(other, seedList, tls, sharded, backups, placed);
   }
 
   /**
@@ -68,7 +88,7 @@ public final class ChaosSetup {
    * replica is started alone, and the others with {@code join}.
    */
   public ChaosSetup withSeedList(boolean used) {
-    return new ChaosSetup(origin, used, tls, sharded, backups);
+    return new ChaosSetup(origin, used, tls, sharded, backups, placed);
   }
 
   /**
@@ -80,12 +100,43 @@ public final class ChaosSetup {
     if (used && !Certificates.canBeMade()) {
       throw new InvalidArgumentException("TLS needs openssl on the PATH, to make certificates");
     }
-    return new ChaosSetup(origin, seedList, used, sharded, backups);
+    return new ChaosSetup(origin, seedList, used, sharded, backups, placed);
   }
 
   /** Whether the clients work on one store over several groups. */
   public ChaosSetup withSharded(boolean used) {
-    return new ChaosSetup(origin, seedList, tls, used, backups);
+    return new ChaosSetup(origin, seedList, tls, used, backups, placed);
+  }
+
+  /**
+   * Whether the cluster places its replicas itself; no seed draws that. All nodes then have the
+   * same settings. Without a seed list, their seeds are one name with an address for each node.
+   */
+  public ChaosSetup withPlacement(boolean used) {
+    return new ChaosSetup(
+        origin, seedList, tls, sharded, backups, used ? new Placed(6, 2, List.of()) : null);
+  }
+
+  /** With placement, in another size. */
+  ChaosSetup withPlacement(Placed size) {
+    return new ChaosSetup(origin, seedList, tls, sharded, backups, size);
+  }
+
+  boolean isPlaced() {
+    return placed != null;
+  }
+
+  /** Whether a node may lack a replica of a group. */
+  boolean isSpread() {
+    return sharded && isPlaced();
+  }
+
+  Placed placed() {
+    return Objects.requireNonNull(placed);
+  }
+
+  int groups() {
+    return placed == null ? 2 : placed.groups();
   }
 
   Origin origin() {
@@ -105,7 +156,7 @@ public final class ChaosSetup {
   }
 
   boolean keepsBackups() {
-    return backups;
+    return backups && !isSpread(); // their keeper needs a replica of each group
   }
 
   /** Why a fault cannot be made in such a cluster on this machine; empty if it can. */
@@ -115,7 +166,9 @@ public final class ChaosSetup {
       case NEW_AUTHORITY, ENABLE_TLS -> needs(tls, "TLS");
       case MOVE_KEYS -> needs(sharded, "several groups");
       case RECOVER -> needs(!sharded, "one group");
-      case RESTORE -> needs(backups, "backups");
+      case RESTORE -> needs(keepsBackups(), "backups");
+      case FLIP_BIT -> needs(!isSpread(), "each group on each node");
+      case NEW_POD, NEW_VOLUME, SCALE -> needs(isPlaced(), "placement");
       default -> Optional.empty();
     };
   }
@@ -129,6 +182,7 @@ public final class ChaosSetup {
     return origin.name().toLowerCase(Locale.ROOT)
         + (seedList ? ", seed list" : ", no seed list")
         + (tls ? ", TLS" : ", plain text")
-        + (sharded ? ", several groups" : ", one group");
+        + (sharded ? ", several groups" : ", one group")
+        + (isPlaced() ? ", placement" : "");
   }
 }

@@ -34,7 +34,10 @@ public enum Fault {
   ENABLE_TLS("changed from plain text to TLS"),
   MOVE_KEYS("keys moved to another group"),
   RESTORE("all lost and restored from the backups"),
-  RECOVER("majority lost and recovered");
+  RECOVER("majority lost and recovered"),
+  NEW_POD("terminated, and started at a new IP address"),
+  NEW_VOLUME("killed, and started on an empty volume at a new IP address"),
+  SCALE("scaled up and down");
 
   private final String words;
 
@@ -50,7 +53,8 @@ public enum Fault {
   /** Whether it is told apart from the loss of a majority only in a group that is whole. */
   boolean needsWholeGroup() {
     return switch (this) {
-      case KILL, KILL_ALL, PAUSE, RESTART, ISOLATE, MUTE, DEAF, SLOW, FULL_DISK, MOVE -> false;
+      case KILL, KILL_ALL, PAUSE, RESTART, ISOLATE, MUTE, DEAF, SLOW, FULL_DISK, MOVE, NEW_POD ->
+          false;
       default -> true;
     };
   }

@@ -8,6 +8,7 @@ import io.kvorum.testkit.process.ReplicaProcessException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -48,7 +49,7 @@ final class FaultMaker {
     this.hosts = hosts;
     this.disks = disks;
     this.operator = operator;
-    this.nodes = new Nodes(cluster);
+    this.nodes = operator.nodes();
   }
 
   /** Lets the exchange of all disks or hosts end early, after a node, once the time is over. */
@@ -136,12 +137,7 @@ final class FaultMaker {
         }
       }
       case REMOVE -> operator.remove(victim);
-      case REPLACE -> {
-        String spare = operator.spareHost(); // not the victim, which is still a member
-        cluster.kill(victim);
-        operator.remove(victim);
-        operator.add(spare);
-      }
+      case REPLACE -> operator.replaceLost(victim, step.lasts());
       case MOVE -> operator.move(victim);
       case HANGING_DISK -> delayFsync(step, victim, Long.MAX_VALUE);
       case SLOW_DISK -> delayFsync(step, victim, Nodes.BRIEF.toMillis() + step.millis() / 4);
@@ -150,7 +146,7 @@ final class FaultMaker {
         nodes.awaitWrites(cluster.ids());
       }
       case FLIP_BIT -> flipBit(victim, new Random(step.millis()));
-      case TRANSFER -> nodes.insist(cluster.others(victim).get(0), "LEAD");
+      case TRANSFER -> nodes.insist(nodes.otherVoters(victim).get(0), "LEAD");
       case ROLLING_RESTART -> operator.restartInTurn();
       case NEW_DISKS, NEW_HOSTS -> exchangeAll(step.fault());
       case NEW_AUTHORITY -> {
@@ -175,8 +171,16 @@ final class FaultMaker {
         operator.recover(victim);
         operator.growTo(size);
       }
+      case NEW_POD -> operator.replacePod(victim, grace(step), false);
+      case NEW_VOLUME -> operator.replacePod(victim, Duration.ZERO, true);
+      case SCALE -> operator.scale(grace(step));
     }
     killer.join();
+  }
+
+  /* A short one ends with SIGKILL while the node closes. */
+  private static Duration grace(Step step) {
+    return step.lasts() ? Pods.GRACE : Duration.ofMillis(step.millis() / 10);
   }
 
   private void exchangeAll(Fault fault) throws InterruptedException {
@@ -248,10 +252,11 @@ final class FaultMaker {
   private void putOlderDirectoryBack(String id, Step step) throws InterruptedException {
     Path directory = cluster.directory(id);
     Path copy = directory.resolveSibling(id + ".old");
+    List<String> voters = nodes.otherVoters(id);
     cluster.kill(id);
     Directories.copy(directory, copy);
     cluster.restart(id);
-    for (String other : cluster.others(id)) {
+    for (String other : voters) {
       Path seen = cluster.directory(other);
       Patience.await(other + " meets " + id, () -> Directories.hasMet(seen, id, directory));
     }
@@ -272,8 +277,9 @@ final class FaultMaker {
   private void loseMemory(String id, Step step, Runnable loss) throws InterruptedException {
     String leader = cluster.awaitLeader();
     List<String> others = cluster.others(id);
+    List<String> voters = nodes.otherVoters(id);
     List<String> behind =
-        others.stream().filter(other -> !other.equals(leader)).limit(others.size() / 2).toList();
+        voters.stream().filter(other -> !other.equals(leader)).limit(voters.size() / 2).toList();
     behind.forEach(cluster::kill);
     sleep(step);
     TimeUnit.MILLISECONDS.sleep(ACKNOWLEDGED_MILLIS);

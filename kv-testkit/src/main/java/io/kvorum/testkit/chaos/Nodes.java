@@ -20,9 +20,18 @@ final class Nodes {
   private static final Duration PROGRESS = Duration.ofSeconds(90);
 
   private final ProcessCluster cluster;
+  private final boolean isPlaced;
 
   Nodes(ProcessCluster cluster) {
+    this(cluster, false);
+  }
+
+  /**
+   * @param isPlaced whether the cluster places its replicas itself
+   */
+  Nodes(ProcessCluster cluster, boolean isPlaced) {
     this.cluster = cluster;
+    this.isPlaced = isPlaced;
   }
 
   /** Asks a word of {@link ChaosReplica} once. */
@@ -82,13 +91,28 @@ final class Nodes {
             return applied(id) >= index.get();
           });
       Patience.await(id + " counts again", () -> Directories.isAdmitted(cluster.directory(id)));
-      Patience.await(id + " knows the members", () -> voters(id).equals(Set.copyOf(cluster.ids())));
+      if (!isPlaced) {
+        Patience.await(
+            id + " knows the members", () -> voters(id).equals(Set.copyOf(cluster.ids())));
+      }
       awaitReady(id);
+    }
+    if (isPlaced) {
+      insist(cluster.ids().get(0), "PLACED", cluster.ids().toArray(String[]::new));
     }
   }
 
   Set<String> voters(String id) {
     return Set.of(ask(id, "MEMBERS").split(" ", -1));
+  }
+
+  /** The other members that vote in the first group. */
+  List<String> otherVoters(String id) throws InterruptedException {
+    if (!isPlaced) {
+      return cluster.others(id);
+    }
+    List<String> voters = List.of(insist(cluster.ids().get(0), "MEMBERS").split(" ", -1));
+    return cluster.others(id).stream().filter(voters::contains).toList();
   }
 
   private long applied(String id) {

@@ -10,8 +10,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +30,9 @@ final class Operator {
   /* Of the network while a node gets its copy, so that a step which comes too early shows. */
   private static final long COPY_DELAY_MILLIS = 10;
 
+  private static final Duration SHORT_REPAIR_DELAY = Duration.ofSeconds(5);
+  private static final Duration USUAL_REPAIR_DELAY = Duration.ofMinutes(5);
+
   private final ProcessCluster cluster;
   private final RelayedHosts hosts;
   private final ChaosSetup setup;
@@ -33,6 +40,8 @@ final class Operator {
   private final Certificates certificates;
   private final KeptBackups backups;
   private final ColdValue cold = new ColdValue();
+  private final Pods pods;
+  private final Set<String> drained = new HashSet<>();
 
   private int generation; // of the cluster: each restore and recovery names a new one
   private boolean hasGrown; // from one replica
@@ -43,11 +52,16 @@ final class Operator {
     this.cluster = cluster;
     this.hosts = hosts;
     this.setup = setup;
-    this.nodes = new Nodes(cluster);
+    this.nodes = new Nodes(cluster, setup.isPlaced());
+    this.pods = new Pods(cluster, hosts);
     this.certificates =
         new Certificates(cluster.directory(ChaosReplica.TLS), hosts.addresses().keySet());
     this.backups = new KeptBackups(cluster, setup.isSharded());
     this.transport = setup.hasTls() ? List.of(ChaosReplica.TLS) : List.of();
+  }
+
+  Nodes nodes() {
+    return nodes;
   }
 
   KeptBackups backups() {
@@ -100,12 +114,16 @@ final class Operator {
 
   private void foundListed(int size) throws InterruptedException {
     configure();
-    cluster.startGroup(Hosts.names(size));
+    if (setup.isPlaced()) {
+      pods.form(Hosts.names(size));
+    } else {
+      cluster.startGroup(Hosts.names(size));
+    }
     nodes.awaitWhole();
   }
 
   private void foundAlone(String id) throws InterruptedException {
-    if (setup.hasSeedList()) {
+    if (setup.hasSeedList() || setup.isPlaced()) {
       offline(id).init();
     }
     startAlone(id);
@@ -115,15 +133,25 @@ final class Operator {
   private void fill() throws InterruptedException {
     String first = cluster.ids().get(0);
     if (setup.isSharded()) {
-      String members = group(cluster.ids());
-      for (String id : cluster.ids()) {
-        nodes.insist(id, "ADD-GROUPS", members);
-      }
-      nodes.insist(first, "ROUTE-GROUPS");
+      makeGroups(first);
+      nodes.insist(first, "ROUTE-GROUPS", Integer.toString(setup.groups()));
     }
     Patience.repeat("the accounts are opened", () -> Transfers.open(cluster.kv(first, CHANGE)));
     nodes.insist(first, "PUT-LARGE", ColdValue.WORDS);
     cluster.ids().forEach(id -> cold.noteParts(cluster.directory(id)));
+  }
+
+  private void makeGroups(String first) throws InterruptedException {
+    if (setup.isPlaced()) {
+      for (String name : OperatorWords.routes(setup.groups()).groups()) {
+        nodes.insist(first, "CREATE-GROUP", name);
+      }
+      return;
+    }
+    String members = group(cluster.ids());
+    for (String id : cluster.ids()) {
+      nodes.insist(id, "ADD-GROUPS", members);
+    }
   }
 
   /** Loses all directories, and restores the newest state on one host. No client may write. */
@@ -159,6 +187,10 @@ final class Operator {
         .filter(id -> !left.contains(id))
         .map(cluster::directory)
         .forEach(Directories::delete);
+    if (setup.isPlaced()) {
+      pods.retire(cluster.ids().stream().filter(id -> !left.contains(id)).toList(), Duration.ZERO);
+      pods.deleteKeptVolumes();
+    }
   }
 
   /* This process does not know the names of the hosts; the start tells the address. */
@@ -168,7 +200,10 @@ final class Operator {
 
   private void startAlone(String id) throws InterruptedException {
     hasGrown = true;
-    loneFounder = setup.hasSeedList() ? null : id;
+    loneFounder = setup.hasSeedList() || setup.isPlaced() ? null : id;
+    if (setup.isPlaced()) {
+      pods.announce(id);
+    }
     configure();
     cluster.startGroup(List.of(id));
     nodes.awaitReady(id);
@@ -184,12 +219,21 @@ final class Operator {
 
   void add(String id) throws InterruptedException {
     Directories.delete(cluster.directory(id));
-    Patience.repeat(id + " joins", () -> cluster.join(id));
-    completeJoin(id);
+    if (setup.isPlaced()) {
+      createPods(List.of(id));
+      awaitCopy(id);
+    } else {
+      Patience.repeat(id + " joins", () -> cluster.join(id));
+      completeJoin(id);
+    }
   }
 
   /** Starts a node with a group that names it and all members, and calls {@code addMember}. */
   void addByCall(String id) throws InterruptedException {
+    if (setup.isPlaced()) { // needs no call
+      add(id);
+      return;
+    }
     List<String> members = new ArrayList<>(cluster.ids());
     members.add(id);
     Directories.delete(cluster.directory(id));
@@ -209,6 +253,12 @@ final class Operator {
   }
 
   void remove(String id) throws InterruptedException {
+    if (setup.isPlaced()) {
+      drain(id);
+      pods.retire(List.of(id), Pods.GRACE);
+      pods.deleteKeptVolumes();
+      return;
+    }
     if (cluster.process(id).isAlive()) { // a lost node leaves its further groups with the first
       nodes.insist(cluster.others(id).get(0), "LEAVE-GROUPS", id);
     }
@@ -219,8 +269,40 @@ final class Operator {
     }
   }
 
-  /** The host is lost, and one with another name takes its place. */
+  /**
+   * The host is lost, and a spare one comes. With placement, no call repairs the groups.
+   *
+   * @param staysImpatient whether the repair delay stays so short that later faults outlast it
+   */
+  void replaceLost(String id, boolean staysImpatient) throws InterruptedException {
+    String spare = spareHost(); // not the lost one, which is still a member
+    if (!setup.isPlaced()) {
+      cluster.kill(id);
+      remove(id);
+      add(spare);
+      return;
+    }
+    setRepairDelay(SHORT_REPAIR_DELAY);
+    cluster.kill(id);
+    pods.retire(List.of(id), Duration.ZERO);
+    pods.deleteKeptVolumes();
+    if (cluster.ids().size() >= Chaos.REPLICAS) {
+      nodes.awaitWhole();
+    }
+    add(spare);
+    nodes.awaitWhole();
+    if (!staysImpatient) {
+      setRepairDelay(USUAL_REPAIR_DELAY);
+    }
+  }
+
+  /** A host with another name takes the place of one that is lost, or with placement drained. */
   void exchangeHost(String old, String id) throws InterruptedException {
+    if (setup.isPlaced()) {
+      add(id);
+      remove(old);
+      return;
+    }
     cluster.kill(old);
     hosts.slow(id, COPY_DELAY_MILLIS);
     add(id);
@@ -239,7 +321,7 @@ final class Operator {
 
   private void awaitCopy(String id) throws InterruptedException {
     nodes.awaitReady(id);
-    if (!holdsParts(id)) {
+    if (!setup.isSpread() && !holdsParts(id)) {
       throw new AssertionError(
           nodes.insist(id, "MEMBERS").equals(id)
               ? id + " has founded a second group, and is ready"
@@ -252,7 +334,11 @@ final class Operator {
     return cold.parts(cluster.directory(id)).stream().allMatch(Files::exists);
   }
 
-  void move(String id) {
+  void move(String id) throws InterruptedException {
+    if (setup.isPlaced() && !setup.hasSeedList()) { // the one name of the seeds has one port
+      replacePod(id, Pods.GRACE, false);
+      return;
+    }
     cluster.stop(id);
     hosts.move(id);
     configure();
@@ -269,11 +355,85 @@ final class Operator {
   }
 
   String spareHost() {
+    if (setup.isPlaced()) {
+      return pods.stopped().get(0);
+    }
     List<String> members = cluster.ids();
     return hosts.addresses().keySet().stream()
         .filter(id -> !members.contains(id))
         .findFirst()
         .orElseThrow(() -> new IllegalStateException("no host is left"));
+  }
+
+  // ---- with placement ------------------------------------------------------------------------
+
+  /** Deletes a pod, and starts it again once all others have written without it. */
+  void replacePod(String id, Duration grace, boolean losesVolume) throws InterruptedException {
+    pods.delete(List.of(id), grace);
+    if (losesVolume) {
+      Directories.delete(cluster.directory(id));
+    }
+    nodes.awaitWrites(cluster.others(id));
+    createPods(List.of(id));
+    awaitCopy(id);
+  }
+
+  /**
+   * Starts the lowest free numbers on the volumes that they have kept, and then ends as many of the
+   * highest numbers at once. Only a store of several groups needs a call for that.
+   */
+  void scale(Duration grace) throws InterruptedException {
+    int size = cluster.ids().size();
+    createPods(
+        pods.stopped().stream()
+            .sorted(Pods.BY_NUMBER)
+            .limit(setup.placed().mostNodes() - size)
+            .toList());
+    nodes.awaitWhole();
+    nodes.awaitWrites(cluster.ids());
+    List<String> all = cluster.ids().stream().sorted(Pods.BY_NUMBER).toList();
+    List<String> leaving = all.subList(size, all.size());
+    if (setup.isSharded()) {
+      for (String id : leaving) {
+        drain(id);
+      }
+    } else {
+      Patience.await(
+          leaving + " are learners", () -> Collections.disjoint(nodes.voters(all.get(0)), leaving));
+    }
+    pods.retire(leaving, grace);
+    nodes.awaitWrites(cluster.ids());
+  }
+
+  private void createPods(List<String> ids) throws InterruptedException {
+    for (String id : ids) {
+      if (drained.remove(id)) {
+        nodes.insist(cluster.others(id).get(0), "UNDRAIN", id);
+      }
+    }
+    configure();
+    pods.create(ids);
+  }
+
+  private void drain(String id) throws InterruptedException {
+    drained.add(id);
+    nodes.insist(cluster.others(id).get(0), "DRAIN", id);
+  }
+
+  private void setRepairDelay(Duration delay) throws InterruptedException {
+    nodes.insist(cluster.ids().get(0), "REPAIR-DELAY", Long.toString(delay.toMillis()));
+  }
+
+  /* A list names the first three hosts, and the others only once one of those has left for good. */
+  private String seedsOfPods() {
+    if (!setup.hasSeedList()) {
+      return hosts.service();
+    }
+    Set<String> seeds = new TreeSet<>(Hosts.names(Chaos.REPLICAS));
+    if (!cluster.ids().containsAll(seeds)) {
+      seeds.addAll(cluster.ids());
+    }
+    return seeds.stream().map(this::address).collect(Collectors.joining(","));
   }
 
   // ---- settings ------------------------------------------------------------------------------
@@ -300,6 +460,12 @@ final class Operator {
   }
 
   private void configure() {
+    if (setup.isPlaced()) {
+      List<String> settings = new ArrayList<>(setup.placed().settings());
+      settings.addAll(List.of("seeds=" + seedsOfPods(), ChaosReplica.PLACED));
+      configure(settings);
+      return;
+    }
     String seeds = "seeds=" + String.join(",", hosts.addresses().values());
     configure(setup.hasSeedList() && hasGrown ? List.of(seeds) : List.of());
   }

@@ -11,6 +11,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ContinuousBackup;
@@ -23,6 +24,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,12 +44,17 @@ import org.jspecify.annotations.Nullable;
  *   ADD id address
  *   REPLACE old id address
  *   ADD-GROUPS members
- *   ROUTE-GROUPS
+ *   ROUTE-GROUPS count
  *   JOIN-GROUPS
  *   LEAVE-GROUPS id             removes that node from the further groups
  *   MOVE-KEYS start end         to the group that does not hold the first of them
  *   KEEP sharded                keeps backups; an error until the first one is written
  *   END-KEEPING
+ *   CREATE-GROUP name
+ *   DRAIN id
+ *   UNDRAIN id
+ *   REPAIR-DELAY millis
+ *   PLACED *id               waits until just these nodes answer, and each group has its voters
  * </pre>
  */
 final class OperatorWords {
@@ -64,13 +74,21 @@ final class OperatorWords {
 
   private static final Duration BACKUP_INTERVAL = Duration.ofMinutes(1);
 
+  /* Each look asks all nodes. */
+  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+
   private final Path backups;
+  private final boolean isPlaced;
 
   // guarded by this
   private @Nullable ContinuousBackup keptGroup;
   private @Nullable GroupsBackup keptGroups;
 
-  OperatorWords(Path dataDir) {
+  /**
+   * @param isPlaced whether the cluster places its replicas itself, and so removes some
+   */
+  OperatorWords(Path dataDir, boolean isPlaced) {
+    this.isPlaced = isPlaced;
     this.backups = dataDir.resolveSibling(BACKUPS);
   }
 
@@ -88,7 +106,20 @@ final class OperatorWords {
     all.put(
         "ADD-GROUPS",
         order((node, words) -> ROUTES.groups().forEach(name -> node.groups().add(name, words[1]))));
-    all.put("ROUTE-GROUPS", order((node, words) -> node.groups().route(ROUTES)));
+    all.put(
+        "ROUTE-GROUPS",
+        order((node, words) -> node.groups().route(routes(Integer.parseInt(words[1])))));
+    all.put(
+        "CREATE-GROUP",
+        order((node, words) -> node.cluster().createGroup(words[1], timeout(words))));
+    all.put("DRAIN", order((node, words) -> node.cluster().drain(words[1], timeout(words))));
+    all.put("UNDRAIN", order((node, words) -> node.cluster().undrain(words[1])));
+    all.put(
+        "REPAIR-DELAY",
+        order(
+            (node, words) ->
+                node.cluster().setRepairDelay(Duration.ofMillis(Long.parseLong(words[1])))));
+    all.put("PLACED", order(OperatorWords::awaitPlaced));
     all.put("JOIN-GROUPS", order((node, words) -> ROUTES.groups().forEach(node.groups()::join)));
     all.put(
         "LEAVE-GROUPS",
@@ -101,6 +132,44 @@ final class OperatorWords {
     return all;
   }
 
+  /** The routes of 2 to 8 groups. Each group after the second holds one account. */
+  static Routes routes(int groups) {
+    Routes routes = groups > 2 ? ROUTES.from(bytes("account0"), "b") : ROUTES;
+    for (int i = 2; i < groups; i++) {
+      routes =
+          routes.from(bytes("account/" + (i < 5 ? i - 1 : i)), String.valueOf((char) ('a' + i)));
+    }
+    return routes;
+  }
+
+  private static void awaitPlaced(KvNode node, String[] words) {
+    Set<String> running = Set.copyOf(List.of(words).subList(1, words.length));
+    long end = System.nanoTime() + timeout(words).toNanos();
+    ClusterStatus status = node.cluster().status();
+    while (!isPlacedOn(status, running)) {
+      if (System.nanoTime() - end > 0) {
+        throw new UnavailableException(status.toString().replace("\n", "; "), null);
+      }
+      LockSupport.parkNanos(LOOK_NANOS);
+      status = node.cluster().status();
+    }
+  }
+
+  private static boolean isPlacedOn(ClusterStatus status, Set<String> running) {
+    return status.nodes().stream()
+            .filter(ClusterStatus.Node::isUp)
+            .map(ClusterStatus.Node::id)
+            .collect(Collectors.toSet())
+            .equals(running)
+        && status.groups().stream()
+            .allMatch(
+                group ->
+                    group.voters().size() == Chaos.REPLICAS
+                        && running.containsAll(group.voters())
+                        && group.lacking() == 0
+                        && group.incoming().isEmpty());
+  }
+
   private static void checkReady(KvNode node) {
     HealthAnswer ready = node.ready();
     if (!ready.isYes()) {
@@ -108,10 +177,13 @@ final class OperatorWords {
     }
   }
 
-  private static String failure(KvNode node) {
+  private String failure(KvNode node) {
     return Stream.concat(
             node.failure().stream(),
-            groups(node).stream().flatMap(group -> group.failure().stream()))
+            groups(node).stream()
+                .flatMap(group -> group.failure().stream())
+                .filter(
+                    why -> !(isPlaced && why.toString().contains("was removed from its group"))))
         .findFirst()
         .map(why -> why.toString().replaceAll("[^ -~]", " "))
         .orElse("");

@@ -22,6 +22,9 @@
  * within 90 seconds. A holder whose writes are acknowledged must keep its lock. A node that says it
  * is ready must hold the bytes of large values.
  *
+ * <p>With placement, nodes start and end as the pods of a StatefulSet do, and the only call that
+ * changes members is a drain. Before a round is judged, each group must have three voters again.
+ *
  * <p>At the end of the run the replicas are closed, each must have given back all native handles,
  * and each data directory is checked as {@code kv check} does. The kept backups are checked too. A
  * random moment and the newest one are restored and compared with the histories. Then the backups

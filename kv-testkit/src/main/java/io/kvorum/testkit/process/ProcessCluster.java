@@ -243,6 +243,19 @@ public final class ProcessCluster implements AutoCloseable {
     members.put(id, Set.of());
   }
 
+  /**
+   * Counts a replica among the {@link #ids}, in a cluster that changes its members itself. {@link
+   * #startAgain} starts it, also for the first time.
+   */
+  public void include(String id) {
+    members.put(id, Set.of());
+  }
+
+  /** Counts a replica no more. The others are not told. */
+  public void exclude(String id) {
+    members.remove(id);
+  }
+
   /** Replaces the settings for all later starts. */
   public void settings(List<String> later) {
     settings = List.copyOf(later);

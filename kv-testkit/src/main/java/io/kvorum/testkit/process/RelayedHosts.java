@@ -7,9 +7,13 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  *   127.x.0.i    where replica i listens
  *   127.x.i.j    where the relay listens that leads from replica i to replica j
+ *
+ * A host that is withdrawn gets the next last byte that no other host can have.
  *
  * What was held back by a cut arrives after it, as TCP would send it again.
  */
@@ -46,6 +52,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RelayedHosts implements Hosts {
 
+  private static final String SERVICE = "kv";
+  private static final int LAST_BYTES = 254;
+
+  /* As in samples/kubernetes: the JVM would remember an address for 30 s. */
+  private static final String SHORT_MEMORY =
+      "networkaddress.cache.ttl=1\nnetworkaddress.cache.negative.ttl=1\n";
+
   private final Path folder;
   private final List<String> ids;
   private final int network;
@@ -53,7 +66,12 @@ public final class RelayedHosts implements Hosts {
   private final Map<String, Direction> directions = new ConcurrentHashMap<>();
   private final Map<String, List<Relay>> relays = new TreeMap<>(); // guarded by this
 
-  private RelayedHosts(Path folder, int hosts) {
+  private final int servicePort; // 0: there is no service
+  private final Map<String, Integer> withdrawals = new TreeMap<>(); // guarded by this
+  private final Set<List<String>> known = new HashSet<>(); // who knows whom; guarded by this
+
+  private RelayedHosts(Path folder, int hosts, int servicePort) {
+    this.servicePort = servicePort;
     this.folder = folder;
     this.ids = Hosts.names(hosts);
     this.network = 1 + (int) (ProcessHandle.current().pid() % 250);
@@ -65,23 +83,73 @@ public final class RelayedHosts implements Hosts {
    * @param folder for the hosts files of the replicas
    */
   public static RelayedHosts create(Path folder, int hosts) {
-    RelayedHosts created = new RelayedHosts(folder, hosts);
+    RelayedHosts created = new RelayedHosts(folder, hosts, 0).open();
+    created.ids.forEach(id -> created.announce(id, created.ids));
+    return created;
+  }
+
+  /**
+   * Makes hosts like the pods of a headless service. They have the same port, and their names are
+   * unknown until they are {@linkplain #announce announced}.
+   */
+  public static RelayedHosts createService(Path folder, int hosts) {
+    return new RelayedHosts(folder, hosts, FreePorts.choose(1).get(0)).open();
+  }
+
+  private synchronized RelayedHosts open() {
     try {
       Files.createDirectories(folder);
-      for (String id : created.ids) {
-        Files.writeString(created.hostsFile(id), created.namesFor(id));
-        created.move(id);
+      if (servicePort != 0) {
+        Files.writeString(securityFile(), SHORT_MEMORY);
       }
-      return created;
+      for (String id : ids) {
+        writeNames(id);
+        listen(id, servicePort == 0 ? FreePorts.choose(1).get(0) : servicePort);
+      }
+      return this;
     } catch (IOException e) {
-      created.close();
+      close();
       throw new UncheckedIOException("hosts on the loopback interface", e);
     }
   }
 
+  /**
+   * One name for all announced hosts of a {@linkplain #createService service}, with their port.
+   *
+   * @throws IllegalStateException if these hosts are no service
+   */
+  public String service() {
+    if (servicePort == 0) {
+      throw new IllegalStateException("these hosts were not made by createService");
+    }
+    return SERVICE + ":" + servicePort;
+  }
+
+  /** Lets some hosts know the name of one, which may be among them. */
+  public synchronized void announce(String id, List<String> to) {
+    for (String other : to) {
+      known.add(List.of(other, id));
+      writeNames(other);
+    }
+  }
+
+  /**
+   * Gives a host another IP address, and has all hosts forget its name until it is announced. Its
+   * replica must not run.
+   */
+  public synchronized void withdraw(String id) {
+    withdrawals.merge(id, 1, Integer::sum);
+    known.removeIf(pair -> pair.get(1).equals(id));
+    ids.forEach(this::writeNames);
+    listen(id, Objects.requireNonNull(ports.get(id), id));
+  }
+
   /** Gives a host another port; its replica must not run. */
   public synchronized void move(String id) {
-    int port = FreePorts.choose(1).get(0);
+    listen(id, FreePorts.choose(1).get(0));
+  }
+
+  private void listen(String id, int port) {
     ports.put(id, port);
     List<Relay> leadingHere = new ArrayList<>();
     close(relays.put(id, leadingHere));
@@ -161,7 +229,10 @@ public final class RelayedHosts implements Hosts {
 
   @Override
   public List<String> jvmOptions(String id) {
-    return List.of("-Djdk.net.hosts.file=" + hostsFile(id));
+    String names = "-Djdk.net.hosts.file=" + hostsFile(id);
+    return servicePort == 0
+        ? List.of(names)
+        : List.of(names, "-Djava.security.properties=" + securityFile());
   }
 
   @Override
@@ -181,14 +252,30 @@ public final class RelayedHosts implements Hosts {
     return folder.resolve(id + ".hosts").toAbsolutePath();
   }
 
-  private String namesFor(String id) {
+  private Path securityFile() {
+    return folder.resolve("dns.properties").toAbsolutePath();
+  }
+
+  /* By a rename: the replica reads the file at each lookup. */
+  private void writeNames(String id) {
     StringBuilder names = new StringBuilder("127.0.0.1 localhost\n");
-    ids.forEach(to -> names.append(seenFrom(id, to)).append(' ').append(to).append('\n'));
-    return names.toString();
+    for (String to : ids) {
+      if (known.contains(List.of(id, to))) {
+        names.append(seenFrom(id, to)).append(' ').append(to);
+        names.append(servicePort == 0 ? "" : " " + SERVICE).append('\n');
+      }
+    }
+    try {
+      Path next = Files.writeString(folder.resolve("next.hosts"), names);
+      Files.move(next, hostsFile(id), StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw new UncheckedIOException("the names that " + id + " knows", e);
+    }
   }
 
   private String seenFrom(String from, String to) {
     int sender = from.equals(to) ? 0 : 1 + ids.indexOf(from);
-    return "127." + network + "." + sender + "." + (1 + ids.indexOf(to));
+    int turn = withdrawals.getOrDefault(to, 0) % (LAST_BYTES / ids.size());
+    return "127." + network + "." + sender + "." + (1 + ids.indexOf(to) + turn * ids.size());
   }
 }

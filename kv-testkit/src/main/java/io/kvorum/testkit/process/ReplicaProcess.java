@@ -160,6 +160,18 @@ public final class ReplicaProcess implements AutoCloseable {
     }
   }
 
+  /**
+   * Sends SIGTERM, and SIGKILL after a grace period. Returns when the process is gone.
+   *
+   * @return whether it has ended within that period
+   */
+  public boolean terminate(Duration grace) {
+    boolean unused = process.toHandle().destroy(); // Process.destroy would close stdin too
+    boolean hasEnded = awaitExit(grace);
+    kill();
+    return hasEnded;
+  }
+
   /** Freezes the process (SIGSTOP) until {@link #resume} or {@link #kill}. */
   public synchronized void pause() {
     if (guard == null) {

@@ -21,10 +21,11 @@ import java.util.function.UnaryOperator;
  *
  * <pre>
  * sync=mode  election=minMillis-maxMillis  reserve=bytes  budget=bytes  checkpoint=bytes
- * retention=millis  cluster=name  seeds=addresses
+ * retention=millis  cluster=name  seeds=addresses  replicas=count
  * </pre>
  *
- * <p>Seeds take the place of the other replicas that the group names.
+ * <p>Seeds take the place of the other replicas that the group names. With {@code replicas},
+ * SIGTERM closes the replica, as it does in a service.
  *
  * <p>A program of your own can {@link #run} a replica in its own way, and answer words of its own.
  *
@@ -34,6 +35,7 @@ public final class ReplicaProgram {
 
   static final String JOIN = "join:";
   private static final String SEEDS = "seeds=";
+  private static final String REPLICAS = "replicas=";
 
   /* The members may just be starting, too, on a busy machine. */
   private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(1);
@@ -72,7 +74,19 @@ public final class ReplicaProgram {
       Map<String, ReplicaConversation.Question> questions)
       throws IOException {
     return ReplicaConversation.run(
-        () -> more.apply(described(arguments)).start(), store, questions);
+        () -> {
+          KvNode node = more.apply(described(arguments)).start();
+          if (has(arguments, REPLICAS)) {
+            Runtime.getRuntime().addShutdownHook(new Thread(node::close, "closes the replica"));
+          }
+          return node;
+        },
+        store,
+        questions);
+  }
+
+  private static boolean has(String[] arguments, String setting) {
+    return Arrays.stream(arguments).skip(3).anyMatch(given -> given.startsWith(setting));
   }
 
   private static KvNode.Builder described(String[] arguments) {
@@ -80,7 +94,7 @@ public final class ReplicaProgram {
         KvNode.builder()
             .dataDir(Path.of(arguments[2]))
             .insecureTransport(); // the hosts of a test may be other than loopback
-    if (Arrays.stream(arguments).skip(3).anyMatch(setting -> setting.startsWith(SEEDS))) {
+    if (has(arguments, SEEDS)) {
       builder
           .peer(arguments[0], ownAddress(arguments[0], arguments[1]))
           .requestTimeout(JOIN_TIMEOUT);
@@ -119,6 +133,7 @@ public final class ReplicaProgram {
           case "checkpoint" -> builder.checkpointBytes(Long.parseLong(parts[1]));
           case "retention" -> builder.retention(millis(parts[1]));
           case "seeds" -> builder.seeds(parts[1]);
+          case "replicas" -> builder.replicas(Integer.parseInt(parts[1]));
           case "cluster" -> builder.cluster(parts[1]);
           default -> throw new InvalidArgumentException("no setting: " + setting);
         };

@@ -37,6 +37,18 @@ class ChaosSetupTest {
   }
 
   @Test
+  void noSeedDrawsPlacementOrItsFaults() {
+    for (long seed = 0; seed < 8; seed++) {
+      ChaosSetup drawn = ChaosSetup.drawn(seed);
+      assertThat(drawn.withPlacement(true)).hasToString(drawn + ", placement");
+      for (Fault fault : Set.of(Fault.NEW_POD, Fault.NEW_VOLUME, Fault.SCALE)) {
+        assertThat(drawn.obstacle(fault)).isPresent();
+        assertThat(drawn.withPlacement(true).obstacle(fault)).isEmpty();
+      }
+    }
+  }
+
+  @Test
   void aRunWithoutAPossibleFaultIsRefused() {
     ChaosOptions options =
         new ChaosOptions(folder, Duration.ofSeconds(1), 1, 1, Set.of(Fault.MOVE_KEYS));
