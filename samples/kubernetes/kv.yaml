@@ -1,0 +1,143 @@
+# The service of samples/spring-boot as a StatefulSet. docs/guide/kubernetes.md explains it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: kv
+data:
+  application.properties: |
+    kvorum.id=${POD_NAME}
+    kvorum.address=${POD_NAME}.${DOMAIN}:7101
+    kvorum.bind=0.0.0.0:7101
+    kvorum.seeds=kv-0.${DOMAIN}:7101,kv-1.${DOMAIN}:7101,kv-2.${DOMAIN}:7101
+    kvorum.replicas=3
+    kvorum.data-dir=/data/kv
+    kvorum.memory-budget=512MB
+    kvorum.tls.cert=/tls/tls.crt
+    kvorum.tls.key=/tls/tls.key
+    kvorum.tls.ca=/tls/ca.crt
+    kvorum.tls.allow-join=*.${DOMAIN}
+    management.endpoint.health.probes.enabled=true
+    management.endpoints.web.exposure.include=health,prometheus
+    logging.level.org.apache.ratis=warn
+    spring.mvc.formcontent.filter.enabled=false
+    notes.report-every=10s
+  # A pod comes back at a new IP address, and the JVM would remember the old one for 30 s.
+  dns.properties: |
+    networkaddress.cache.ttl=1
+    networkaddress.cache.negative.ttl=1
+  # kubectl exec kv-0 -- sh /config/kv status
+  kv: |
+    exec java -Xmx128m -jar /app/kv.jar "$@" --at "$POD_NAME.$DOMAIN:7101" \
+      --tls-cert /tls/tls.crt --tls-key /tls/tls.key --tls-ca /tls/ca.crt
+---
+# Gives each pod its name. A pod must be found before it can become ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: kv
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: kv}
+  ports:
+    - {name: kvorum, port: 7101}
+---
+# For the callers of the service: only the pods that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: notes
+spec:
+  selector: {app: kv}
+  ports:
+    - {name: http, port: 80, targetPort: http}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: kv
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: kv}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: kv
+spec:
+  serviceName: kv
+  replicas: 3 # change it with scale.sh first
+  podManagementPolicy: Parallel # no pod becomes ready alone
+  minReadySeconds: 35 # the cluster's DNS may tell a pod's old address for 30 s
+  selector:
+    matchLabels: {app: kv}
+  template:
+    metadata:
+      labels: {app: kv}
+    spec:
+      terminationGracePeriodSeconds: 60
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000}
+      affinity:
+        podAntiAffinity: # two replicas on one machine would be lost together
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: kv}
+      containers:
+        - name: notes
+          image: notes:1
+          command:
+            - java
+            - -XX:MaxRAMPercentage=35
+            - -Djava.security.properties=/config/dns.properties
+            - -jar
+            - /app/notes.jar
+            - --spring.config.location=file:/config/application.properties
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: DOMAIN
+              value: kv.$(NAMESPACE).svc.cluster.local
+            - name: SPRING_SECURITY_USER_PASSWORD
+              valueFrom: {secretKeyRef: {name: notes-login, key: password}}
+          ports:
+            - {name: kvorum, containerPort: 7101}
+            - {name: http, containerPort: 8080}
+          resources:
+            requests: {cpu: "1", memory: 2Gi}
+            limits: {memory: 2Gi}
+          # The start waits up to 5 minutes for the pod's name, and as long for the cluster.
+          startupProbe:
+            httpGet: {path: /actuator/health/liveness, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 132
+          livenessProbe:
+            httpGet: {path: /actuator/health/liveness, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: {path: /actuator/health/readiness, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: config, mountPath: /config, readOnly: true}
+            - {name: tls, mountPath: /tls, readOnly: true}
+      volumes:
+        - name: config
+          configMap: {name: kv}
+        - name: tls
+          secret: {secretName: kv-tls}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
