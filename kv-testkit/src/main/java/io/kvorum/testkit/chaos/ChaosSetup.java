@@ -156,7 +156,7 @@ public final class ChaosSetup {
   }
 
   boolean keepsBackups() {
-    return backups && !isSpread(); // their keeper needs a replica of each group
+    return backups && !isSpread(); // not tried with groups that move
   }
 
   /** Why a fault cannot be made in such a cluster on this machine; empty if it can. */
