@@ -46,7 +46,8 @@ ValueAfter(g, n) ==
   IF n = 0 THEN "" ELSE IF g \in Work[order[n]].writes THEN order[n] ELSE ValueAfter(g, n - 1)
 
 Idle == [step |-> "idle", of |-> {}, ts |-> [g \in Groups |-> 0], left |-> {}, top |-> 0,
-         open |-> FALSE, from |-> 0, to |-> 0, base |-> [g \in Groups |-> 0]]
+         open |-> FALSE, from |-> 0, to |-> 0, base |-> [g \in Groups |-> 0],
+         middle |-> [g \in Groups |-> 0]]
 
 Init ==
   /\ time \in [Groups -> 1..(Apart + 1)] /\ \E g \in Groups : time[g] = 1
@@ -183,21 +184,30 @@ End ==
 
 ---------------------------------------------------------------------------------
 (* A snapshot of some groups, which holds up no write and asks no other group but a coordinator. It
-   notes the time of each group. Then it reads each one as above, and counts only if no key has changed
-   in between. A pause of the writers only makes that likely, so the model needs none. *)
+   notes the time of each group twice. Then it reads each one as above, and counts only if the commit
+   records show no change of a key since the first time. It shows the second time. If no time has passed
+   at all, one note is enough. A pause of the writers only makes that likely, so the model needs none. *)
+
+(* The transaction x stands for the expiry of a value: it leaves no commit record. *)
+IsRecorded(t) == t # "x"
 
 Collect(g) ==
-  /\ read.step = "collects" /\ g \in read.of /\ read.base[g] = 0
-  /\ read' = [read EXCEPT !.base[g] = time[g]]
+  /\ read.step = "collects" /\ g \in read.of
+  /\ \/ /\ read.base[g] = 0
+        /\ read' = [read EXCEPT !.base[g] = time[g]]
+     \/ /\ read.middle[g] = 0 /\ \A h \in read.of : read.base[h] # 0
+        /\ read' = [read EXCEPT !.middle[g] = time[g]]
   /\ LogsUnchanged /\ UNCHANGED rests
 
 (* A cursor needs one timestamp for all its groups: the highest, to which each log is brought. *)
 Choose ==
   /\ read.step = "collects" /\ \A g \in read.of : read.base[g] # 0
-  /\ \/ read' = [read EXCEPT !.step = "reads"]
+  /\ \/ /\ \A g, h \in read.of : (read.middle[g] = 0) = (read.middle[h] = 0)
+        /\ read' = [read EXCEPT !.step = "reads"]
      \/ \E g \in read.of :
-          /\ \A h \in read.of : read.base[g] >= read.base[h]
-          /\ read' = [read EXCEPT !.step = "brings", !.top = read.base[g]]
+          LET times == IF Wrong = "brings the logs to the first time" THEN read.base ELSE read.middle
+          IN /\ \A h \in read.of : read.middle[h] # 0 /\ times[g] >= times[h]
+             /\ read' = [read EXCEPT !.step = "brings", !.top = times[g], !.middle = Idle.middle]
   /\ LogsUnchanged /\ UNCHANGED rests
 
 Advance(g) ==
@@ -212,12 +222,19 @@ Advanced ==
   /\ LogsUnchanged /\ UNCHANGED rests
 
 Validate ==
-  /\ read.step = "reads" /\ read.left = {} /\ \A g \in read.of : read.ts[g] # 0 /\ read.base[g] # 0
-  /\ \/ Wrong = "does not validate"
-     \/ \A g \in read.of : Value(g, read.base[g]) = Value(g, read.ts[g])
-  /\ read' = [read EXCEPT !.step = "done", !.to = Len(order), !.base = Idle.base, !.top = 0,
-       !.ts = IF read.top = 0 THEN @ ELSE [g \in Groups |-> read.top]]
-  /\ LogsUnchanged /\ UNCHANGED rests
+  LET isShort == read.top = 0 /\ read.middle = Idle.middle
+  IN /\ read.step = "reads" /\ read.left = {} /\ \A g \in read.of : read.ts[g] # 0 /\ read.base[g] # 0
+     /\ \/ Wrong = "does not validate"
+        \/ \A g \in read.of, t \in Txns :
+             IsRecorded(t) /\ g \in Work[t].writes => at[t][g] \notin (read.base[g] + 1)..read.ts[g]
+     /\ isShort => \/ read.ts = read.base
+                   \/ Wrong \in {"shows the first of two times", "shows the last of two times"}
+     /\ read' = [read EXCEPT !.step = "done", !.to = Len(order), !.base = Idle.base, !.top = 0,
+          !.middle = Idle.middle,
+          !.ts = CASE read.top # 0 -> [g \in Groups |-> read.top]
+                   [] isShort -> IF Wrong = "shows the first of two times" THEN read.base ELSE @
+                   [] OTHER -> read.middle]
+     /\ LogsUnchanged /\ UNCHANGED rests
 
 ---------------------------------------------------------------------------------
 (* A cut, for a backup: a timestamp that is one moment in all groups. First the leaders hold up all writes. *)
@@ -331,6 +348,9 @@ Wide == [t |-> Of({}, {"a", "b", "c"})]
 
 (* One in each of two groups. *)
 Apiece == [u |-> Of({}, {"a"}), v |-> Of({}, {"b"})]
+
+(* The value of one group expires, and the other one is written before or afterwards. *)
+Expiring == [x |-> Of({}, {"a"}), v |-> Of({}, {"b"})]
 
 Two == [t |-> Of({}, {"a", "b"}), u |-> Of({"a"}, {"b"})]
 Three == [t |-> Of({}, {"a", "b", "c"}), u |-> Of({"a"}, {"b"})]
