@@ -196,11 +196,14 @@ public final class LeaderCache {
     }
   }
 
-  /* A node has one question at a time, so a silent one holds up no other. */
+  /*
+   * A leader that answers is asked alone: it knows the members, and says so when it leads no more. A
+   * node has one question at a time, so a silent one holds up no other.
+   */
   private void poll() {
     Set<String> all = nodes.get();
     troubles.keySet().retainAll(all);
-    for (String node : all) {
+    for (String node : answeringLeader().filter(all::contains).map(Set::of).orElse(all)) {
       CompletableFuture<Optional<Told>> unused = ask(node);
     }
   }

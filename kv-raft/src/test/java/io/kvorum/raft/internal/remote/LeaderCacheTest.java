@@ -79,6 +79,26 @@ final class LeaderCacheTest {
   }
 
   @Test
+  void aLeaderThatAnswersIsAskedAlone() {
+    LeaderCache cache = cache();
+    List.of("n2", "n3", SEED).forEach(this::refuses);
+    tells("n1", GROUP, "n1", "n1", "n1", "n2");
+    cache.refresh();
+    asked.clear();
+    clock.advance(Duration.ofSeconds(1));
+
+    assertThat(cache.leader()).contains("n1");
+    assertThat(asked).containsExactly("n1");
+
+    refuses("n1");
+    tells("n2", GROUP, "n2", "n2", "n1", "n2");
+    clock.advance(Duration.ofSeconds(1));
+    cache.refresh();
+    clock.advance(Duration.ofMillis(50));
+    assertThat(cache.leader()).contains("n2");
+  }
+
+  @Test
   void aLeaderThatSaysItIsNoneIsForgotten() {
     LeaderCache cache = cache();
     tells("n1", GROUP, "n1", "n1", "n1", "n2");
