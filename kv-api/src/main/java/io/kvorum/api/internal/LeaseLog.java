@@ -40,6 +40,9 @@ public interface LeaseLog {
    */
   @Nullable String groupOf(KeyRange keys);
 
+  /** The group that holds a key, whether or not it keeps leases. */
+  String holderOf(byte[] key);
+
   /** Sends a batch, past the limit of writes in flight. It may be carried out after it failed. */
   CompletableFuture<LeaseReply> submit(String group, LeaseBatch batch, Duration timeout);
 

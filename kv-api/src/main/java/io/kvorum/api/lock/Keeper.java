@@ -96,7 +96,7 @@ final class Keeper implements SkippedTime.Renewer {
     this.thread = new ScheduledThreadPoolExecutor(1, Lease.daemons("kvorum-lease"));
     thread.setRemoveOnCancelPolicy(true);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    this.transactions = new TransactionChannel(this, kv);
+    this.transactions = new TransactionChannel(this, kv, log);
     skipped.add(this);
     var unused = later(tickNanos, this::tick);
   }

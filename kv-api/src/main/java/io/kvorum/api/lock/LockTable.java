@@ -37,8 +37,13 @@ record LockTable(Duration timeToLive) {
     return Seat.decode(tx.get(key.encode()));
   }
 
-  /** Free seats are given away on the way, to the queue first. The token is left to the caller. */
-  StepResult acquire(Transaction tx, LeaseStep.Acquire step) {
+  /**
+   * Free seats are given away on the way, to the queue first. The token is left to the caller.
+   *
+   * @param queueTs a timestamp of the lock's queue from just before; 0: that of the transaction
+   *     counts
+   */
+  StepResult acquire(Transaction tx, LeaseStep.Acquire step, long queueTs) {
     int number = take(tx, step);
     byte[] ticket = new Ticket(step.lock(), step.since(), step.entry()).encode();
     boolean hasTicket = step.since() != 0 && tx.get(ticket) != null;
@@ -50,12 +55,22 @@ record LockTable(Duration timeToLive) {
     } else if (!step.waits()) {
       return StepResult.of(step.entry(), Kind.BUSY);
     }
-    long since = hasTicket ? step.since() : tx.readTimestamp();
+    long since = hasTicket ? step.since() : placeInQueue(tx, step, queueTs);
     tx.put(
         new Ticket(step.lock(), since, step.entry()).encode(),
         new Waiter(step.holder(), timeToLive.toMillis()).encode(),
         timeToLive);
     return StepResult.waiting(step.entry(), since);
+  }
+
+  /* The queue may have moved on since that timestamp. */
+  private static long placeInQueue(Transaction tx, LeaseStep.Acquire step, long queueTs) {
+    long since = queueTs == 0 ? tx.readTimestamp() : queueTs;
+    for (int i = 0; i < step.permits(); i++) {
+      Seat seat = seat(tx, new SeatKey(step.lock(), i));
+      since = Math.max(since, seat == null ? 0 : seat.queueFrom());
+    }
+    return since;
   }
 
   /* The number of the seat, which is written anew; -1 if others have them all. */

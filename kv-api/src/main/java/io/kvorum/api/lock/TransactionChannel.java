@@ -4,21 +4,29 @@ package io.kvorum.api.lock;
 import io.kvorum.api.Guard;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.api.internal.LeaseBatch;
+import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.api.internal.LeaseStep;
+import io.kvorum.api.internal.LockKeys;
+import io.kvorum.api.internal.LockKeys.SeatKey;
 import io.kvorum.api.internal.StepResult;
 import io.kvorum.api.internal.StepResult.Kind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -28,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * Carries out steps in transactions, where no state machine keeps the lease. Each key gets the
  * lease's time to live, so each entry is renewed by a step of its own.
  *
- * <p>Renewals share a transaction, because they write only keys that no rival writes. Every other
- * step may conflict, and runs alone.
+ * <p>The renewals of one group share a transaction, because they write only keys that no rival
+ * writes. Every other step may conflict, and runs alone.
  */
 final class TransactionChannel implements Channel {
 
@@ -38,22 +46,41 @@ final class TransactionChannel implements Channel {
 
   private final Keeper keeper;
   private final ReplicatedKv kv;
+  private final @Nullable LeaseLog log;
   private final LockTable table;
-  private final Deque<Entry> renewals = new ArrayDeque<>();
+  private final Map<Lane, Deque<Entry>> renewals = new HashMap<>();
+  private final Set<Lane> renewing = new HashSet<>();
   private final Deque<Entry> others = new ArrayDeque<>();
-  private boolean isRenewing;
+
   private int alone;
 
-  TransactionChannel(Keeper keeper, ReplicatedKv kv) {
+  /** Renewals that fail together. A guard may read in another group, which may be lost alone. */
+  private record Lane(String group, boolean isGuarded) {}
+
+  TransactionChannel(Keeper keeper, ReplicatedKv kv, @Nullable LeaseLog log) {
     this.keeper = keeper;
     this.kv = kv;
+    this.log = log;
     this.table = new LockTable(keeper.timeToLive);
   }
 
   @Override
   public void add(Entry entry) {
-    (isRenewal(entry) ? renewals : others).add(entry);
+    if (isRenewal(entry)) {
+      renewals.computeIfAbsent(laneOf(entry), any -> new ArrayDeque<>()).add(entry);
+    } else {
+      others.add(entry);
+    }
     keeper.run(this::send);
+  }
+
+  private Lane laneOf(Entry renewed) {
+    LeaseStep step = renewed.stay();
+    byte[] key =
+        step instanceof LeaseStep.Keep keep
+            ? new SeatKey(keep.lock(), keep.seat()).encode()
+            : ((LeaseStep.Announce) step).key();
+    return new Lane(log == null ? "" : log.holderOf(key), renewed.guard() != null);
   }
 
   private static boolean isRenewal(Entry entry) {
@@ -63,20 +90,7 @@ final class TransactionChannel implements Channel {
   }
 
   private void send() {
-    List<Entry> shared = new ArrayList<>();
-    long bytes = 0;
-    while (!isRenewing
-        && !renewals.isEmpty()
-        && shared.size() < LeaseBatch.MOST_STEPS
-        && bytes < SHARED_BYTES) {
-      Entry entry = renewals.remove();
-      (isRenewal(entry) ? shared : others).add(entry); // one that was removed is leaving
-      bytes += entry.stay() instanceof LeaseStep.Announce announce ? announce.value().length : 0;
-    }
-    if (!shared.isEmpty()) {
-      isRenewing = true;
-      transact(kv.withTimeout(keeper.timeToLive.dividedBy(4)), shared, () -> isRenewing = false);
-    }
+    renewals.forEach(this::renew);
     while (alone < MOST_ALONE && !others.isEmpty()) {
       Entry entry = others.remove();
       if (keeper.has(entry)) {
@@ -86,21 +100,47 @@ final class TransactionChannel implements Channel {
     }
   }
 
+  private void renew(Lane lane, Deque<Entry> due) {
+    List<Entry> shared = new ArrayList<>();
+    long bytes = 0;
+    while (!renewing.contains(lane)
+        && !due.isEmpty()
+        && shared.size() < LeaseBatch.MOST_STEPS
+        && bytes < SHARED_BYTES) {
+      Entry entry = due.remove();
+      (isRenewal(entry) ? shared : others).add(entry); // one that was removed is leaving
+      bytes += entry.stay() instanceof LeaseStep.Announce announce ? announce.value().length : 0;
+    }
+    if (!shared.isEmpty()) {
+      renewing.add(lane);
+      transact(kv.withTimeout(keeper.timeToLive.dividedBy(4)), shared, () -> renewing.remove(lane));
+    }
+  }
+
+  /* For a claim that may queue. The timestamp of its transaction would need all groups. 0: none. */
+  private CompletableFuture<Long> timeOfQueue(ReplicatedKv store, LeaseStep step) {
+    return log != null && step instanceof LeaseStep.Acquire acquire && acquire.waits()
+        ? store.readTimestampAsync(LockKeys.queue(acquire.lock(), 0), ReadOptions.linearizable())
+        : CompletableFuture.completedFuture(0L);
+  }
+
   private void transact(ReplicatedKv store, List<Entry> entries, Runnable freePlace) {
     List<LeaseStep> steps = entries.stream().map(keeper::stepOf).toList();
     AtomicLong begun = new AtomicLong();
     AtomicLong commitTs = new AtomicLong();
     AtomicReference<List<StepResult>> lastRun = new AtomicReference<>(List.of());
     CompletableFuture<?> unused =
-        Keeper.caught(
-                () ->
+        Keeper.caught(() -> timeOfQueue(store, steps.get(0)))
+            .thenCompose(
+                queueTs ->
                     store.transactAsync(
                         tx -> {
                           begun.set(keeper.now());
                           tx.onCommit(commit -> commitTs.set(commit.timestamp()));
                           List<StepResult> results = new ArrayList<>();
                           for (int i = 0; i < steps.size(); i++) {
-                            results.add(carryOut(tx, steps.get(i), entries.get(i).guard()));
+                            results.add(
+                                carryOut(tx, steps.get(i), entries.get(i).guard(), queueTs));
                           }
                           lastRun.set(results);
                           return results;
@@ -155,9 +195,9 @@ final class TransactionChannel implements Channel {
     }
   }
 
-  private StepResult carryOut(Transaction tx, LeaseStep step, @Nullable Guard guard) {
+  private StepResult carryOut(Transaction tx, LeaseStep step, @Nullable Guard guard, long queueTs) {
     if (step instanceof LeaseStep.Acquire acquire) {
-      return table.acquire(tx, acquire);
+      return table.acquire(tx, acquire, queueTs);
     } else if (step instanceof LeaseStep.Keep keep) {
       return table.keep(tx, keep);
     } else if (step instanceof LeaseStep.Release release) {

@@ -10,7 +10,8 @@
  *   <li>L2. Tokens rise from each holder to the next. Permits that one commit grants share a token.
  *   <li>L3. {@link io.kvorum.api.lock.HeldLock#isHeld} turns false before another holder gets the
  *       lock, as long as the clocks of the group differ by less than a quarter of the time to live,
- *       and no operator forces its release.
+ *       and no operator forces its release. For a lock that transactions keep, see below, that is
+ *       the clocks and logs of all groups of the store.
  *   <li>L4. A call that gives up leaves nothing behind that holds up others for longer than the
  *       time to live.
  *   <li>L5. The claim that has waited longest gets the lock. A claim loses its place when its lease

@@ -89,6 +89,11 @@ public final class StoreLeases implements LeaseLog {
   }
 
   @Override
+  public String holderOf(byte[] key) {
+    return routes.apply(KeyRange.only(key)).get(0);
+  }
+
+  @Override
   public CompletableFuture<LeaseReply> submit(String group, LeaseBatch batch, Duration timeout) {
     return groups.apply(group).lease(batch, Deadline.after(timeout)).thenApply(this::noted);
   }
@@ -104,7 +109,7 @@ public final class StoreLeases implements LeaseLog {
   public void checkCall(String call, byte[] key, byte[] value) {
     RunningBody.refuseWrite(store, call);
     ArgumentChecks.writeKey(key);
-    groups.apply(routes.apply(KeyRange.only(key)).get(0)).leaseChecks().value(value);
+    groups.apply(holderOf(key)).leaseChecks().value(value);
   }
 
   @Override
