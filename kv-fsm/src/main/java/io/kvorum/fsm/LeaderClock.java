@@ -29,7 +29,9 @@ final class LeaderClock {
   }
 
   /**
-   * The hint for a command: this replica's clock, whatever hint the command brings along.
+   * The hint for a command: this replica's clock, whatever hint the command brings along. A command
+   * that only follows other groups gets no higher one than it asks for, or quiet groups would
+   * overtake each other for ever.
    *
    * @throws InvalidArgumentException if the command would drag the database into the future: its
    *     hint, or the time that it asks for, is too far ahead of this replica's clock
@@ -39,14 +41,16 @@ final class LeaderClock {
     checkAhead(command.clockHint(), now);
     for (Request request : command.requests()) {
       Request inner = request instanceof Request.Once once ? once.request() : request;
-      if (inner instanceof Request.Clock clock) {
+      if (inner instanceof Request.Clock clock && clock.kind() != Request.Clock.Kind.LEAP) {
         checkAhead(clock.atLeast(), now);
       } else if (inner instanceof Request.HandOver handOver) {
         checkAhead(handOver.after(), now);
       }
     }
-    return last.updateAndGet(
-        previous -> previous > now + MAX_AHEAD ? now : Math.max(previous + 1, now));
+    long hint =
+        last.updateAndGet(
+            previous -> previous > now + MAX_AHEAD ? now : Math.max(previous + 1, now));
+    return Math.min(hint, command.followsTo().orElse(hint));
   }
 
   private static void checkAhead(long ts, long now) {

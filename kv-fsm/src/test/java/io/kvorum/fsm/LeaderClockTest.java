@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.Request.Clock.Kind;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -50,6 +51,21 @@ final class LeaderClockTest {
         .isInstanceOf(InvalidArgumentException.class);
     Command once = new Command(0, List.of(new Request.Once(1, 1, 0, new Request.Clock(ahead + 1))));
     assertThatThrownBy(() -> clock.hintFor(once)).isInstanceOf(InvalidArgumentException.class);
+  }
+
+  @Test
+  void aCommandThatOnlyFollowsGetsNoHigherHintThanItAsksFor() {
+    Request behind = new Request.Clock(7, Kind.FOLLOW);
+    long far = 9_000L << 16;
+
+    assertThat(clock.hintFor(new Command(0, List.of(behind)))).isEqualTo(7);
+    assertThat(clock.hintFor(new Command(0, List.of(behind, new Request.Clock(0)))) >>> 16)
+        .isEqualTo(1000);
+    assertThat(clock.hintFor(new Command(0, List.of(new Request.Clock(far, Kind.LEAP)))) >>> 16)
+        .isEqualTo(1000);
+    assertThatThrownBy(
+            () -> clock.hintFor(new Command(0, List.of(new Request.Clock(far, Kind.FOLLOW)))))
+        .isInstanceOf(InvalidArgumentException.class);
   }
 
   private static Command command(long hint, long atLeast) {

@@ -81,9 +81,11 @@ public final class Interpreter {
     if (!isWithin(command.requests().get(0), hint, upTo)) {
       return List.of();
     }
-    totals.term(position.term(), Math.max(batch.lastCommitTs(), hint));
-    due.take(Math.max(batch.lastCommitTs(), hint), record -> lookAt(record, hint));
-    leases.endDue(hint);
+    if (command.followsTo().isEmpty()) { // else the hint may be long before the leader's clock
+      totals.term(position.term(), Math.max(batch.lastCommitTs(), hint));
+      due.take(Math.max(batch.lastCommitTs(), hint), record -> lookAt(record, hint));
+      leases.endDue(hint);
+    }
     List<Outcome> outcomes = new ArrayList<>(command.requests().size());
     for (Request request : command.requests()) {
       if (!isWithin(request, hint, upTo)) {
@@ -179,7 +181,7 @@ public final class Interpreter {
       } else if (request instanceof Request.Watermark watermark) {
         return watermark(watermark.minRetainedTs(), now);
       } else if (request instanceof Request.Clock clock) {
-        return clock(clock.atLeast(), now);
+        return clock(clock, now);
       } else if (request instanceof Request.RaiseLevel raise) {
         FeatureLevel.raise(batch, raise.level());
         batch.advanceTo(now);
@@ -363,9 +365,14 @@ public final class Interpreter {
     return new Outcome.Committed(now);
   }
 
-  private Outcome clock(long atLeast, long now) {
-    InterpreterLimits.between(atLeast, 0, Long.MAX_VALUE - 1, "atLeast");
-    long then = Math.max(atLeast, now);
+  private Outcome clock(Request.Clock clock, long now) {
+    InterpreterLimits.between(clock.atLeast(), 0, Long.MAX_VALUE - 1, "atLeast");
+    long then =
+        Math.max(
+            clock.atLeast(), clock.kind() == Request.Clock.Kind.OWN ? now : batch.lastCommitTs());
+    if (clock.kind() == Request.Clock.Kind.LEAP) {
+      leases.leap(now, then);
+    }
     batch.advanceTo(then);
     return new Outcome.Committed(then);
   }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class Leases {
 
   private static final int MOST_OWNER_BYTES = 1_024;
+
+  /** Clocks that agree differ by as much. */
+  private static final long SHORT_LEAP_MILLIS = 1_000;
 
   /** After any other result a notice stays: the reply may be lost, and the owner must hear. */
   private static final Set<Kind> TELL_THE_STATE =
@@ -270,6 +274,25 @@ final class Leases {
         .filter(record -> record[0] == RecordKeys.UNSETTLED_LOCK)
         .forEach(grants(commit)::settle);
     dueRecords.clear();
+    commit.write(commits);
+  }
+
+  /**
+   * The time of the log leaps, while none passes for the owners: their leases end as much later.
+   */
+  void leap(long from, long to) {
+    long millis = LogTime.millisOf(to) - LogTime.millisOf(from);
+    if (millis <= SHORT_LEAP_MILLIS || totals.leases() == 0) {
+      return;
+    }
+    LeaseCommit commit = new LeaseCommit(batch, validation, from);
+    for (KeyValue record : batch.scanRecords(RecordKeys.all(RecordKeys.LEASE), totals.leases())) {
+      LeaseRecord lease =
+          commit.open(RecordKeys.leaseOf(record.key()), LeaseState.decode(record.value()));
+      if (!lease.hasEnded()) {
+        lease.expireAt = LogTime.after(endOf(lease), millis);
+      }
+    }
     commit.write(commits);
   }
 

@@ -10,6 +10,12 @@
  * lets time pass in a log that is idle; {@code Watermark} raises the lowest timestamp that can be
  * read, at most to {@code lastCommitTs}, on all replicas alike.
  *
+ * <p>From level 3 on a {@code Clock} may <i>follow</i> another group of the store. It brings the
+ * log to exactly its timestamp, and changes nothing if the log is there. The hint of an entry with
+ * no other request is not above that timestamp, so such an entry looks at nothing that is due, and
+ * is not the first command of a term. One that <i>leaps</i> may be far ahead of the leader's clock.
+ * Leases end later by a leap of more than a second; everything else expires as the new time says.
+ *
  * <p><b>Conflicts.</b> {@code OnePhase} and {@code Prepare} are refused with {@code Conflict} if a
  * key that they write or have read, or any key of a range that they have read, has a version above
  * their start timestamp; tombstones count, so inserts, deletes and prefix deletes are found. So
@@ -253,7 +259,7 @@
  * <p>Invariants:
  *
  * <ol>
- *   <li>T1. Times rise strictly in the order of the log.
+ *   <li>T1. Times rise strictly in the order of the log; a {@code Clock} that follows has none.
  *   <li>T2. No commit lands at or below a timestamp that could be read before.
  *   <li>T3. What an entry writes and answers depends on the store's content and the entry alone:
  *       not on clocks, on the grouping of entries, or on what was collected.

@@ -2,6 +2,7 @@
 package io.kvorum.fsm.wire;
 
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * A decoded command: what one log entry asks for.
@@ -24,5 +25,17 @@ public record Command(long clockHint, List<Request> requests) {
   /** The same requests with another clock hint. */
   public Command withClockHint(long hint) {
     return new Command(hint, requests);
+  }
+
+  /** How far it follows other groups; empty if it does anything else. */
+  public OptionalLong followsTo() {
+    long highest = 0;
+    for (Request request : requests) {
+      if (!(request instanceof Request.Clock clock) || clock.kind() == Request.Clock.Kind.OWN) {
+        return OptionalLong.empty();
+      }
+      highest = Math.max(highest, clock.atLeast());
+    }
+    return OptionalLong.of(highest);
   }
 }

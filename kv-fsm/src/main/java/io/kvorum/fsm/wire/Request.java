@@ -31,6 +31,9 @@ public sealed interface Request {
   /** From this level on the history of a group has an id. */
   int HISTORY_LEVEL = 3;
 
+  /** From this level on a {@link Clock} may follow another group. */
+  int FOLLOW_LEVEL = 3;
+
   /** From this level on the state machine keeps leases, and grants locks. */
   int LEASE_LEVEL = 3;
 
@@ -361,11 +364,37 @@ public sealed interface Request {
   record Watermark(long minRetainedTs) implements Request {}
 
   /**
-   * Let time pass: to the leader's clock, and at least to a timestamp.
+   * Let time pass, at least to a timestamp.
    *
    * @param atLeast 0 for the leader's clock alone
    */
-  record Clock(long atLeast) implements Request {}
+  record Clock(long atLeast, Kind kind) implements Request {
+
+    /** Whose time it is. */
+    public enum Kind {
+      /** The log comes to the leader's clock, too. */
+      OWN,
+      /** The log follows another group of its store: it goes no further than the timestamp. */
+      FOLLOW,
+      /** The same, however far that is ahead of the leader's clock. Only nodes may ask for it. */
+      LEAP
+    }
+
+    /** One that comes to the leader's clock, too. */
+    public Clock(long atLeast) {
+      this(atLeast, Kind.OWN);
+    }
+
+    @Override
+    public int level() {
+      return kind == Kind.OWN ? 1 : FOLLOW_LEVEL;
+    }
+
+    @Override
+    public String toString() {
+      return "Clock[atLeast=" + atLeast + (kind == Kind.OWN ? "" : ", kind=" + kind) + "]";
+    }
+  }
 
   /**
    * Carry a request out once, however often it is sent.

@@ -126,7 +126,14 @@ final class RequestDecoder {
       }
       case CLOCK -> {
         checkKnown(request.getClock(), "clock");
-        yield new Request.Clock(request.getClock().getAtLeast());
+        Request.Clock.Kind kind =
+            switch (request.getClock().getKind()) {
+              case 0 -> Request.Clock.Kind.OWN;
+              case 1 -> Request.Clock.Kind.FOLLOW;
+              case 2 -> Request.Clock.Kind.LEAP;
+              default -> throw new MalformedCommandException("a clock of an unknown kind", null);
+            };
+        yield new Request.Clock(request.getClock().getAtLeast(), kind);
       }
       case FENCE -> {
         checkKnown(request.getFence(), "fence");

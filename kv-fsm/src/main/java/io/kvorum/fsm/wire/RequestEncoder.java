@@ -89,7 +89,13 @@ final class RequestEncoder {
     } else if (inner instanceof Request.Watermark watermark) {
       proto.setWatermark(WatermarkProto.newBuilder().setMinRetainedTs(watermark.minRetainedTs()));
     } else if (inner instanceof Request.Clock clock) {
-      proto.setClock(ClockProto.newBuilder().setAtLeast(clock.atLeast()));
+      int kind =
+          switch (clock.kind()) {
+            case OWN -> 0;
+            case FOLLOW -> 1;
+            case LEAP -> 2;
+          };
+      proto.setClock(ClockProto.newBuilder().setAtLeast(clock.atLeast()).setKind(kind));
     } else if (inner instanceof Request.Lease lease) {
       proto.setLease(LeaseWire.toProto(lease.batch()));
     } else if (inner instanceof Request.Fence) {

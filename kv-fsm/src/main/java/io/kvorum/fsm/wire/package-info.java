@@ -18,7 +18,7 @@
  *                | Commit { id } | Abort { id }
  *                | OpenSession { millis } | KeepAlive { session } | CloseSession { session }
  *                | Watermark { min_retained_ts }
- *                | Clock { at_least }                       0: to the leader's clock
+ *                | Clock { at_least, kind }                 0: to the leader's clock
  *                | Fence                                    only with once
  *                | Upload { upload, first, chunk..., idle_millis }       upload 0: a new one
  *                | FinishUpload { upload, key, chunks, length, checksum, expiry, move? }
@@ -75,7 +75,7 @@
  * that has either, its sequence + 1 + skipped, and its acknowledged_below + acknowledged_more. The
  * last value of a field wins: a hint that a client wrote itself has no effect, and is refused if it
  * is more than a second ahead of the leader's clock; whoever has seen a timestamp and wants the log
- * to be past it sends a Clock.
+ * to be past it sends a Clock. That has the same limit, unless it leaps.
  *
  * <p>Rules:
  *
@@ -102,7 +102,8 @@
  *   <li>2 adds RaiseLevel, values whose time to live begins with their commit, transactions over
  *       several groups (participants, Settled and Decide), Routes, what hands ranges over, and
  *       UploadParts. Of the release 0.2.
- *   <li>3 adds BeginHistory, Lease, Staged, updates, assumed writes and the catalog of placement.
+ *   <li>3 adds the kind of a Clock, BeginHistory, Lease, Staged, updates, assumed writes and the
+ *       catalog of placement.
  * </ul>
  */
 @NullMarked

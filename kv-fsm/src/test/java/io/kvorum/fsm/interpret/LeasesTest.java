@@ -94,6 +94,37 @@ final class LeasesTest {
   }
 
   @Test
+  void aLeapOfTheLogTakesNoTimeFromALease() {
+    assertThat(kind(ann.send(acquire(A)))).isEqualTo(Kind.HELD);
+    log.pass(LIFE_MILLIS / 2);
+    long ahead = LogTime.ofMillis(log.millis + 3_600_000);
+
+    for (int i = 0; i < 2; i++) { // the second one finds the log there
+      assertThat(log.play(new Request.Clock(ahead, Request.Clock.Kind.LEAP)))
+          .isEqualTo(new Outcome.Committed(ahead));
+    }
+
+    log.pass(3_600_000 + LIFE_MILLIS / 2 - 1);
+    assertThat(log.holder("l", 0)).isEqualTo(A);
+    log.pass(2);
+    assertThat(log.holder("l", 0)).isNull();
+  }
+
+  /** Its hint is the timestamp that it follows, which may be from before the election. */
+  @Test
+  void aClockThatFollowsDoesNotBeginTheGraceOfATerm() {
+    assertThat(kind(ann.send(acquire(A)))).isEqualTo(Kind.HELD);
+    log.term++;
+    log.millis++;
+    var unused =
+        log.play(new Request.Clock(LogTime.ofMillis(log.millis), Request.Clock.Kind.FOLLOW));
+
+    log.pass(2 * LIFE_MILLIS);
+
+    assertThat(log.holder("l", 0)).isEqualTo(A);
+  }
+
+  @Test
   void aRenewalWritesNoKeyAndIsNoConflictForAGuard() {
     long token = ann.send(acquire(A), announce(B)).commitTs();
     for (int i = 0; i < 5; i++) {

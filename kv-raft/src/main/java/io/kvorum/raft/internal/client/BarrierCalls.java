@@ -6,6 +6,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.replica.WriteBarrier;
 import io.kvorum.raft.internal.runtime.Ticker;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -16,6 +17,9 @@ import java.util.function.Supplier;
  * Thread-safe; never blocks.
  */
 public final class BarrierCalls {
+
+  /** No leader holds up its writes for longer, for an owner that says nothing more. */
+  public static final long LONGEST_SILENCE_MILLIS = 4_000;
 
   /** Longer than the leader may take to answer. */
   private static final long ANSWER_MILLIS = 3_000;
@@ -43,8 +47,15 @@ public final class BarrierCalls {
 
   /** Has the leader hold up the writes of the group. */
   public CompletableFuture<Pause> pause() {
+    return pause(Duration.ZERO);
+  }
+
+  /** The same for a caller that may need so long until it says more. */
+  public CompletableFuture<Pause> pause(Duration silence) {
     String leader = leaders.get();
-    return ask(leader, new PeerRequest.Pause())
+    long millis = Math.min(silence.toMillis(), LONGEST_SILENCE_MILLIS);
+    // A pause like it may come first, and then as much time for the writes.
+    return ask(leader, new PeerRequest.Pause(millis), ANSWER_MILLIS + 2 * millis)
         .thenApply(
             answer -> {
               if (answer instanceof PeerAnswer.Paused paused) {
@@ -68,7 +79,8 @@ public final class BarrierCalls {
   }
 
   private CompletableFuture<Void> tell(Pause pause, long after) {
-    return ask(pause.leader(), new PeerRequest.Resume(pause.answer().number(), after))
+    return ask(
+            pause.leader(), new PeerRequest.Resume(pause.answer().number(), after), ANSWER_MILLIS)
         .thenAccept(
             answer -> {
               if (!(answer instanceof PeerAnswer.Done)) {
@@ -77,9 +89,8 @@ public final class BarrierCalls {
             });
   }
 
-  private CompletableFuture<PeerAnswer> ask(String leader, PeerRequest request) {
-    return Ticker.SYSTEM.orTimeout(
-        peers.apply(leader, request), ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+  private CompletableFuture<PeerAnswer> ask(String leader, PeerRequest request, long millis) {
+    return Ticker.SYSTEM.orTimeout(peers.apply(leader, request), millis, TimeUnit.MILLISECONDS);
   }
 
   private static UnavailableException refused(String leader, PeerAnswer answer) {

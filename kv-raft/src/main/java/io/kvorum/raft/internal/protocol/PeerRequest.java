@@ -125,8 +125,15 @@ public sealed interface PeerRequest {
   /**
    * You lead: hold up the writes of the group for a moment. Answered with {@link PeerAnswer.Paused}
    * or {@link PeerAnswer.Refused}.
+   *
+   * @param silenceMillis for how long, if I say nothing more; 0: as long as is usual
    */
-  record Pause() implements PeerRequest {}
+  record Pause(long silenceMillis) implements PeerRequest {
+    /** Of the usual length. */
+    public Pause() {
+      this(0);
+    }
+  }
 
   /**
    * Go on with the writes that you hold up for me, or bring the log to a timestamp before. Answered

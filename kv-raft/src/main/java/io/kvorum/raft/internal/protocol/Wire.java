@@ -115,8 +115,8 @@ public final class Wire {
       proto.setRemoveMember(true).setMember(remove.id()).setTimeoutMillis(remove.timeoutMillis());
     } else if (request instanceof PeerRequest.Digest digest) {
       proto.setDigest(digest.window());
-    } else if (request instanceof PeerRequest.Pause) {
-      proto.setPause(true);
+    } else if (request instanceof PeerRequest.Pause pause) {
+      proto.setPause(true).setTimeoutMillis(pause.silenceMillis());
     } else if (request instanceof PeerRequest.Resume resume) {
       proto.setResume(Protos.pair(resume.number(), resume.after()));
     } else if (request instanceof PeerRequest.FetchBlob fetch) {
@@ -169,7 +169,7 @@ public final class Wire {
           new PeerRequest.AddMember(member, name(proto.getAddress()), millis, proto.getAsLearner());
       case REMOVE_MEMBER -> new PeerRequest.RemoveMember(member, millis);
       case DIGEST -> new PeerRequest.Digest(proto.getDigest());
-      case PAUSE -> new PeerRequest.Pause();
+      case PAUSE -> new PeerRequest.Pause(millis);
       case RESUME ->
           new PeerRequest.Resume(proto.getResume().getFirst(), proto.getResume().getSecond());
       case TURN -> turn(proto.getTurn());

@@ -77,6 +77,10 @@ final class Failover {
     serving.checkQuietly();
   }
 
+  Scheduler scheduler() {
+    return scheduler;
+  }
+
   /** The highest timestamp that a member has told. */
   long reached() {
     return reached.get();

@@ -14,7 +14,9 @@ import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -32,16 +34,19 @@ final class RemoteCursor implements MvccCursor {
   private static final int FULL_PAGE = 10_000;
   private static final Duration CLOSE = Duration.ofSeconds(5);
 
+  /** A member drops a pin of which it has not heard for three times as long. */
+  private static final Duration KEEP = Duration.ofSeconds(20);
+
   private final Failover members;
   private final Supplier<Deadline> ofStep;
   private final ReadProto read;
   private final Deque<EntryProto> page = new ArrayDeque<>();
   private KeyRange rest;
   private long ts;
-  private boolean more;
-  private Failover.@Nullable Answered pin;
+  private volatile boolean more;
+  private volatile Failover.@Nullable Answered pin;
   private @Nullable EntryProto current;
-  private boolean closed;
+  private volatile boolean closed;
 
   /**
    * Reads the first page.
@@ -57,6 +62,34 @@ final class RemoteCursor implements MvccCursor {
     this.read = read.setPin(true).setLimit(FIRST_PAGE).build();
     this.rest = Protos.range(read.getKeys());
     scan(read, first);
+    if (more) {
+      keepLater(members.scheduler(), new WeakReference<>(this));
+    }
+  }
+
+  /* A cursor that was forgotten without a close must lose its pin. */
+  private static void keepLater(Scheduler scheduler, WeakReference<RemoteCursor> weak) {
+    scheduler.later(
+        KEEP.toNanos(),
+        () -> {
+          RemoteCursor cursor = weak.get();
+          if (cursor != null && cursor.more && !cursor.closed) {
+            keepLater(scheduler, weak);
+            cursor.keep();
+          }
+        });
+  }
+
+  /* If that fails, the next page finds out. */
+  private void keep() {
+    Failover.Answered pinned = pin;
+    if (pinned != null) {
+      CompletableFuture<ResultProto> unused =
+          members.askOne(
+              pinned.member(),
+              CallProto.newBuilder().setKeep(pinned.result().getHandle()),
+              Deadline.after(KEEP));
+    }
   }
 
   private void scan(ReadProto.Builder next, Deadline deadline) {

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.remote;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.RangeProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto.Scope;
 import io.kvorum.raft.internal.protocol.Protos;
@@ -21,8 +22,8 @@ import java.util.function.BiConsumer;
 record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, Deadline> before)
     implements TimestampSource {
 
-  /** More are not sent: such a read waits for the locks on all keys of the group. */
-  private static final int MOST_RANGES = 256;
+  /** Longer ranges are not sent: such a read waits for the locks on all keys of the group. */
+  private static final int MOST_BYTES = 1 << 20;
 
   /** Begins a read. */
   ReadProto.Builder read(ReadOptions options, Deadline deadline) {
@@ -48,8 +49,9 @@ record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, D
   @Override
   public CompletableFuture<Long> find(List<KeyRange> keys, ReadOptions options, Deadline deadline) {
     ReadProto.Builder read = read(options, deadline);
-    if (keys.size() <= MOST_RANGES) {
-      keys.forEach(range -> read.addRanges(Protos.range(range)));
+    List<RangeProto> ranges = keys.stream().map(Protos::range).toList();
+    if (ranges.stream().mapToLong(RangeProto::getSerializedSize).sum() <= MOST_BYTES) {
+      read.addAllRanges(ranges);
     }
     return ask(read, deadline);
   }

@@ -2,7 +2,9 @@
 package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -14,6 +16,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -37,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteBarrier {
 
-  /** How long the writes of a group wait at most for an owner that says nothing more. */
+  /** How long the writes wait for an owner that says nothing more, unless it asks for longer. */
   private static final Duration SILENCE = Duration.ofMillis(250);
 
   /** How long one step may take. */
@@ -54,12 +57,14 @@ public final class WriteBarrier {
   /** A pause as the leader knows it. */
   private static final class Pausing {
     final long number;
+    final Duration silence;
     final CompletableFuture<@Nullable Void> turn = new CompletableFuture<>();
     long term;
     @Nullable Future<?> alarm;
 
-    Pausing(long number) {
+    Pausing(long number, Duration silence) {
       this.number = number;
+      this.silence = silence;
     }
   }
 
@@ -98,7 +103,10 @@ public final class WriteBarrier {
   /** Answers {@link PeerRequest.Pause} and {@link PeerRequest.Resume}. */
   CompletableFuture<PeerAnswer> answer(PeerRequest request) {
     if (!(request instanceof PeerRequest.Resume resume)) {
-      return begin();
+      long millis = ((PeerRequest.Pause) request).silenceMillis();
+      return begin(
+          Duration.ofMillis(
+              Math.max(SILENCE.toMillis(), Math.min(millis, BarrierCalls.LONGEST_SILENCE_MILLIS))));
     } else if (resume.after() != 0) {
       return bring(resume.number(), resume.after());
     }
@@ -111,12 +119,12 @@ public final class WriteBarrier {
    * Pauses that overlap are one for the writes. Once the first of them ends, further ones must wait, and
    * then for as long again as the writes have waited: reads that follow each other must not stop them.
    */
-  private CompletableFuture<PeerAnswer> begin() {
+  private CompletableFuture<PeerAnswer> begin(Duration silence) {
     if (!server.isReadyLeader()) {
       return CompletableFuture.failedFuture(
           new NotLeaderHereException("this replica does not lead, or has just begun to"));
     }
-    Pausing pausing = new Pausing(last.incrementAndGet());
+    Pausing pausing = new Pausing(last.incrementAndGet(), silence);
     boolean atOnce;
     synchronized (this) {
       atOnce = open.isEmpty() ? nextFrom - scheduler.ticker().nanos() <= 0 : !isEnding;
@@ -129,7 +137,7 @@ public final class WriteBarrier {
     if (atOnce) {
       pausing.turn.complete(null);
     }
-    return pausing.turn.thenCompose(begun -> hold(pausing.number));
+    return pausing.turn.thenCompose(begun -> hold(pausing.number, silence));
   }
 
   /* Guarded by this. */
@@ -154,13 +162,13 @@ public final class WriteBarrier {
   }
 
   /* Complete when all that was written before can be read here. */
-  private CompletableFuture<PeerAnswer> hold(long number) {
+  private CompletableFuture<PeerAnswer> hold(long number, Duration silence) {
     return submitter
         .pause(this::passes)
         .thenCompose(quiet -> applied.await(server.lastIndex()))
         .thenApply(
             position -> {
-              alarm(number, SILENCE);
+              alarm(number, silence);
               // In this order: what is not prepared any more is below the timestamp.
               List<TransactionId> prepared = prepared();
               long last = StateReads.twoPhases(store).lastCommitTs();
@@ -185,8 +193,16 @@ public final class WriteBarrier {
     if (term.isEmpty()) {
       return CompletableFuture.failedFuture(wasTooLong());
     }
+    Deadline deadline = Deadline.after(STEP);
     return submitter
-        .urgentHere(Commands.of(new Request.Clock(to)), Deadline.after(STEP))
+        .urgentHere(Commands.of(new Request.Clock(to)), deadline)
+        .exceptionallyCompose(
+            error ->
+                CompletionCause.of(error) instanceof InvalidArgumentException // by the clock
+                        && FeatureLevel.of(store) >= Request.FOLLOW_LEVEL
+                    ? submitter.urgentHere(
+                        Commands.of(new Request.Clock(to, Request.Clock.Kind.LEAP)), deadline)
+                    : CompletableFuture.failedFuture(error))
         .thenApply(
             reply -> {
               if (reply.position().term() != term.getAsLong() || alarm(number, SILENCE).isEmpty()) {
@@ -232,7 +248,7 @@ public final class WriteBarrier {
       }
       isEnding = true;
       if (open.isEmpty()) {
-        long length = Math.min(scheduler.ticker().nanos() - began, SILENCE.toNanos());
+        long length = Math.min(scheduler.ticker().nanos() - began, pausing.silence.toNanos());
         nextFrom = scheduler.ticker().nanos() + length;
         scheduler.later(length, this::openWaiting);
       }

@@ -71,6 +71,7 @@ record Authorization(Identities members, Identities nodes) {
           GET,
           SCAN,
           NEXT,
+          KEEP,
           CLOSE,
           RECORD,
           RECORDS,
@@ -103,8 +104,9 @@ record Authorization(Identities members, Identities nodes) {
   private static boolean maySubmit(Request request, PeerIdentity sender) {
     if (request instanceof Request.Once once) {
       return sender.may(Right.WRITE) && maySubmit(once.request(), sender);
-    } else if (request instanceof Request.Clock) {
-      return true; // a read or a watch of several groups lets the time of a quiet one pass
+    } else if (request instanceof Request.Clock clock) {
+      // A read or a watch of several groups lets the time of a quiet one pass.
+      return clock.kind() != Request.Clock.Kind.LEAP;
     }
     return sender.may(Right.WRITE)
         && (request instanceof Request.Write

@@ -95,6 +95,10 @@ public final class ReadCalls implements AutoCloseable {
                 null,
                 (read, ts) -> at(applied.lastCommitTs()).setOldest(store.minRetainedTs())));
     dispatcher.onCall(
+        KindCase.KEEP,
+        threads,
+        call -> cursors.use(call.getKeep(), Pages.class, pages -> ResultProto.newBuilder()));
+    dispatcher.onCall(
         KindCase.NEXT,
         threads,
         call -> cursors.use(call.getNext(), Pages.class, pages -> pages.next(PAGE_ENTRIES)));

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.shard;
 import io.kvorum.api.ConflictException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.interpret.StateReads;
@@ -61,7 +62,11 @@ final class Catalog {
    * Takes over what the first group holds, as far as it can be read here; a client waits for that.
    */
   Optional<RouteTable> load() {
-    Optional<StateReads.Routes> stored = StateReads.routes(first.store());
+    return load(first.store());
+  }
+
+  private Optional<RouteTable> load(StoreReader store) {
+    Optional<StateReads.Routes> stored = StateReads.routes(store);
     synchronized (this) {
       RouteTable before = known;
       if (stored.isPresent() && (before == null || stored.get().version() > before.version())) {
@@ -71,6 +76,22 @@ final class Catalog {
       }
       return Optional.ofNullable(known);
     }
+  }
+
+  /**
+   * A version above this one, or else the newest. The first group needs no majority if the replica
+   * that is asked has one.
+   */
+  CompletableFuture<Optional<RouteTable>> above(long version, Deadline deadline) {
+    CompletableFuture<Optional<RouteTable>> near =
+        first.isLocal()
+            ? CompletableFuture.completedFuture(Optional.ofNullable(known))
+            : CompletableFuture.supplyAsync(() -> load(first.store(deadline)), threads);
+    return near.thenCompose(
+        seen ->
+            seen.filter(table -> table.version() > version).isPresent()
+                ? CompletableFuture.completedFuture(seen)
+                : newest(deadline));
   }
 
   /** The newest version there is. */

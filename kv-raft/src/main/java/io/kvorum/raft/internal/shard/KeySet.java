@@ -72,11 +72,6 @@ record KeySet(List<KeyRange> ranges) {
         .anyMatch(near -> !near.intersection(range).isEmpty());
   }
 
-  /** The smallest range that has all these keys; there must be some. */
-  KeyRange span() {
-    return KeyRange.of(ranges.get(0).start(), ranges.get(ranges.size() - 1).end());
-  }
-
   /** The keys of each group that holds some, by its name. */
   SortedMap<String, KeySet> byGroup(Routes routes) {
     Map<String, List<KeyRange>> parts = new HashMap<>();

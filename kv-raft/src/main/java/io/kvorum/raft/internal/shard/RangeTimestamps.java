@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.raft.internal.read.TimestampSource;
@@ -19,15 +20,22 @@ record RangeTimestamps(Shards shards) implements TimestampSource {
 
   @Override
   public CompletableFuture<Long> find(KeyRange range, ReadOptions options, Deadline deadline) {
-    ArgumentChecks.notNull(options, "options");
-    if (options instanceof ReadOptions.At at) {
-      return CompletableFuture.completedFuture(at.timestamp());
-    }
     byte[] start = range.start();
     KeyRange keys = range.isEmpty() ? KeyRange.only(start == null ? new byte[0] : start) : range;
+    return find(List.of(keys), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(
+      List<KeyRange> ranges, ReadOptions options, Deadline deadline) {
+    ArgumentChecks.notNull(options, "options");
+    KeySet keys = KeySet.of(ranges);
+    if (options instanceof ReadOptions.At at) {
+      return CompletableFuture.completedFuture(at.timestamp());
+    } else if (keys.isEmpty()) {
+      throw new InvalidArgumentException("a timestamp of several ranges needs some keys");
+    }
     return new Rerouting(shards)
-        .callAsync(
-            deadline,
-            table -> shards.snapshots().ofAll(table, KeySet.of(List.of(keys)), options, deadline));
+        .callAsync(deadline, table -> shards.snapshots().ofAll(table, keys, options, deadline));
   }
 }

@@ -77,7 +77,7 @@ final class Rerouting {
     }
     return shards
         .catalog()
-        .newest(deadline)
+        .above(than.version(), deadline)
         .thenCompose(
             newest -> {
               RouteTable table = newest.orElseThrow();

@@ -20,10 +20,12 @@ final class ResolvedTimestamp {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final List<Shard> shards;
+  private final TimestampPush pushes;
   private final Scheduler scheduler;
 
-  ResolvedTimestamp(List<Shard> shards, Scheduler scheduler) {
+  ResolvedTimestamp(List<Shard> shards, TimestampPush pushes, Scheduler scheduler) {
     this.shards = shards;
+    this.pushes = pushes;
     this.scheduler = scheduler;
   }
 
@@ -58,9 +60,11 @@ final class ResolvedTimestamp {
     if (reached.isDone()) {
       return;
     }
+    // To the highest, so that one entry serves all commits that have come meanwhile.
+    long highest = shards.stream().mapToLong(Shard::lastCommitTs).reduce(ts, Math::max);
     for (Shard shard : shards) {
       if (shard.lastCommitTs() < ts) {
-        shard.letTimePass(ts, Deadline.after(TIMEOUT));
+        Object unused = pushes.push(shard.access(), highest, Deadline.after(TIMEOUT));
       }
     }
     scheduler.later(TIMEOUT.toNanos(), () -> hurry(reached, ts));

@@ -9,7 +9,6 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
@@ -119,10 +118,5 @@ record Shard(
 
   long lastCommitTs() {
     return access.lastCommitTs();
-  }
-
-  /** Has the log of the group come to a timestamp. */
-  void letTimePass(long ts, Deadline deadline) {
-    Object unused = LockResolver.urgently(access, new Request.Clock(ts), deadline);
   }
 }

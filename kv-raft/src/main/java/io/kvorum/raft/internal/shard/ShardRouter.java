@@ -74,7 +74,7 @@ public final class ShardRouter implements Router {
       Subscriptions subscriptions,
       Deadline deadline) {
     Catalog catalog = new Catalog(first.group(), null, first.threads().users());
-    Object unused = catalog.awaitNewest(deadline);
+    Object unused = Waiting.until(deadline, catalog.above(0, deadline), UnavailableException::new);
     Shards shards = new Shards(first, catalog, name -> Optional.empty(), groups, numbers);
     Object unusedToo = shards.table();
     return new ShardRouter(first, shards, subscriptions);

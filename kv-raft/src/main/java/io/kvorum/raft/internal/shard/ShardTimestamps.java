@@ -6,7 +6,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.client.BarrierCalls;
 import io.kvorum.raft.internal.client.GroupClient;
@@ -44,24 +43,24 @@ final class ShardTimestamps implements TimestampSource {
   private final @Nullable OwnedRanges held;
   private final LockResolver lockResolver;
 
-  private final BiFunction<Long, Deadline, CompletableFuture<?>> whenAnyHas;
+  private final BiFunction<Long, Deadline, CompletableFuture<?>> follow;
   private final Executor readers;
 
   /**
    * @param held what the group holds: reads of other keys are refused; null: none is
-   * @param whenAnyHas completes if some group has come to a timestamp, else never
+   * @param follow brings the log to a timestamp if some group has come to it
    */
   ShardTimestamps(
       GroupClient group,
       @Nullable OwnedRanges held,
       LockResolver lockResolver,
-      BiFunction<Long, Deadline, CompletableFuture<?>> whenAnyHas,
+      BiFunction<Long, Deadline, CompletableFuture<?>> follow,
       Executor readers) {
     this.group = group;
     this.held = held;
     this.lockResolver = lockResolver;
 
-    this.whenAnyHas = whenAnyHas;
+    this.follow = follow;
     this.readers = readers;
   }
 
@@ -117,11 +116,7 @@ final class ShardTimestamps implements TimestampSource {
         .thenCompose(
             newest -> {
               if (newest < ts) {
-                Object unused =
-                    whenAnyHas
-                        .apply(ts, deadline)
-                        .thenCompose(
-                            found -> LockResolver.urgently(group, new Request.Clock(ts), deadline));
+                Object unused = follow.apply(ts, deadline);
               }
               return timestamps.find(options, deadline);
             });

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.shard;
 
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.SingleGroup;
@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +23,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The groups that hold the keys together, as this node reaches them. Thread-safe. */
 final class Shards implements AutoCloseable {
+
+  /** A group that takes longer to tell its newest timestamp may be lost. */
+  private static final long SILENT_MILLIS = 250;
 
   private final SingleGroup first;
   private final Catalog catalog;
@@ -44,6 +49,7 @@ final class Shards implements AutoCloseable {
   private final Map<String, RemoteGroup> far = new ConcurrentHashMap<>();
   private final TimestampSource globalTimestamps;
   private final Snapshots snapshots;
+  private final TimestampPush pushes;
 
   /**
    * @param first the group that holds the catalog
@@ -67,6 +73,7 @@ final class Shards implements AutoCloseable {
     this.scheduler = first.scheduler();
     this.counts = first.observation().counts();
     this.threads = first.threads();
+    this.pushes = new TimestampPush(first.group().isLocal());
     this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.users());
     this.recovery = new TransactionRecovery(this::byNumber, this::isRetired, lockResolver);
     this.transactions =
@@ -171,7 +178,13 @@ final class Shards implements AutoCloseable {
     }
     return group
         .reads()
-        .with(new ShardTimestamps(group, owned, lockResolver, this::whenAnyHas, threads.readers()));
+        .with(
+            new ShardTimestamps(
+                group,
+                owned,
+                lockResolver,
+                (ts, deadline) -> follow(group, ts, deadline),
+                threads.readers()));
   }
 
   /* The timestamp of a read may come from another group, while nobody writes to this one. */
@@ -181,7 +194,7 @@ final class Shards implements AutoCloseable {
             ? at.timestamp()
             : options instanceof ReadOptions.AtLeast atLeast ? atLeast.commitTs() : 0;
     if (ts > group.lastCommitTs() && ts <= highestCommitTs()) {
-      Object unused = LockResolver.urgently(group, new Request.Clock(ts), deadline);
+      Object unused = pushes.push(group, ts, deadline);
     }
   }
 
@@ -216,20 +229,38 @@ final class Shards implements AutoCloseable {
         .map(this::access);
   }
 
-  /* This node may not have heard of a commit of another group yet, so it asks them all. */
-  private CompletableFuture<?> whenAnyHas(long ts, Deadline deadline) {
+  private CompletableFuture<?> follow(GroupClient group, long ts, Deadline deadline) {
+    return whenAnyHas(ts, group, deadline).thenCompose(found -> pushes.push(group, ts, deadline));
+  }
+
+  /*
+   * This node may not have heard of a commit of another group yet, so it asks them all. One that is
+   * silent may have it. Then it is enough that the timestamp is over by the follower's own clock.
+   */
+  private CompletableFuture<Long> whenAnyHas(long ts, GroupClient follower, Deadline deadline) {
     CompletableFuture<Long> found = new CompletableFuture<>();
     if (ts <= highestCommitTs()) {
       found.complete(ts);
       return found;
     }
+    List<CompletableFuture<Boolean>> answers = new ArrayList<>();
     for (String group : catalog.known().map(RouteTable::groups).orElse(List.of())) {
-      CompletableFuture<Boolean> unused =
+      answers.add(
           CompletableFuture.completedFuture(group)
               .thenComposeAsync(
                   name -> access(name).timestamps().find(ReadOptions.linearizable(), deadline),
                   threads.users())
-              .thenApply(newest -> newest >= ts && found.complete(ts));
+              .thenApply(newest -> newest >= ts && found.complete(ts)));
+    }
+    long over = LogTime.millisOf(ts) + 1 - follower.millis();
+    if (over < deadline.remainingMillis()) {
+      scheduler.later(
+          TimeUnit.MILLISECONDS.toNanos(Math.max(over, SILENT_MILLIS)),
+          () -> {
+            if (answers.stream().anyMatch(one -> !one.isDone() || one.isCompletedExceptionally())) {
+              found.complete(ts);
+            }
+          });
     }
     return found;
   }
@@ -241,6 +272,10 @@ final class Shards implements AutoCloseable {
 
   Transactions transactions() {
     return transactions;
+  }
+
+  TimestampPush pushes() {
+    return pushes;
   }
 
   Snapshots snapshots() {

@@ -6,7 +6,6 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.RecordedCommit;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.BarrierCalls;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.SharedRounds;
@@ -20,24 +19,28 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. A collect asks each group for a linearizable timestamp at which no decided
- * transaction on the keys is missing. If no key has changed between two collects, all keys had these
- * values at the moment between the collects. The commit records tell that, whatever the size of the
- * ranges. The read takes the timestamps of the second collect: a value that had expired before one of
- * the shown commits is then not shown.
+ * transaction on the keys is missing. If two collects are equal, all keys had these values at the
+ * moment between them.
  *
- * A cursor needs one timestamp for all its groups. It takes the highest, brings the other logs there,
- * and collects once more: no key may have changed until all logs had come that far.
+ * If time has passed in a group, the read takes the second collect, and a third one validates it: the
+ * commit records must show no change of the keys from the first to the third, whatever the size of
+ * the ranges. Two collects are not enough, because an expiry leaves no commit record. The first one
+ * could show a value beside a write that followed its expiry. The last one could lack the value, and
+ * also a write that came before the expiry.
  *
- * Keys that change all the time defeat this. Then the leaders of the groups that are read hold up their
- * writes. The result is validated all the same, so a pause that ends early only costs an attempt.
- * Groups.tla has the model.
+ * A cursor needs one timestamp for all its groups. It takes the highest of the second collect, and
+ * brings the other logs there before the third.
+ *
+ * Keys that change all the time defeat this. Then the leaders of the groups that are read hold up
+ * their writes. The result is validated all the same, so a pause that ends early only costs an
+ * attempt. Groups.tla has the model.
  */
 
 /**
@@ -46,7 +49,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class Snapshots {
 
-  private static final Duration ROUND = Duration.ofSeconds(5);
+  /** How long each step of a round may take. */
+  private static final Duration STEP = Duration.ofSeconds(5);
+
+  /** A round that has taken so long makes no further attempt without holding up writers. */
+  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A pause that is not ended lasts for this time, and that of so many attempts. */
+  private static final Duration SHORTEST_PAUSE = Duration.ofMillis(500);
+
+  private static final int ATTEMPTS_IN_PAUSE = 4;
+
+  /** A client that has more ranges asks a node for their whole groups. */
+  private static final int MOST_RANGES = 256;
 
   /** How often a round validates before it holds up writers, and how often while it does. */
   private static final int ATTEMPTS = 3;
@@ -213,67 +228,67 @@ final class Snapshots {
   /** One search. Its steps follow each other. */
   private final class Round {
     private final Question question;
-    private final Deadline deadline = Deadline.after(ROUND);
     private final Map<String, BarrierCalls.Pause> pauses = new ConcurrentHashMap<>();
+    private final long began = nanos();
+    private long fastestNanos = Long.MAX_VALUE; // of an attempt
+    private int attempts;
 
     Round(Question question) {
       this.question = question;
     }
 
     CompletableFuture<Map<String, Long>> run() {
-      return newest().thenCompose(base -> validate(base, 1));
+      attempts = 0;
+      return newest().thenCompose(this::attempt);
+    }
+
+    private long nanos() {
+      return shards.scheduler().ticker().nanos();
     }
 
     private CompletableFuture<Map<String, Long>> newest() {
-      return collect(question, ReadOptions.linearizable(), deadline);
+      return collect(question, ReadOptions.linearizable(), Deadline.after(STEP));
     }
 
-    private CompletableFuture<Map<String, Long>> validate(Map<String, Long> base, int attempt) {
-      return ifUnchanged(base, attempt, now -> agree(base, now, attempt));
-    }
-
-    /* Collects again; a change makes that collect the base of the next attempt. */
-    private CompletableFuture<Map<String, Long>> ifUnchanged(
-        Map<String, Long> base,
-        int attempt,
-        Function<Map<String, Long>, CompletableFuture<Map<String, Long>>> then) {
+    private CompletableFuture<Map<String, Long>> attempt(Map<String, Long> first) {
+      long from = nanos();
       return newest()
           .thenCompose(
-              now ->
-                  each(
-                          question,
-                          (shard, keys) ->
-                              areUnchanged(
-                                  shard,
-                                  keys,
-                                  of(base, shard.name()),
-                                  of(now, shard.name()),
-                                  deadline))
-                      .thenCompose(
-                          same ->
-                              same.containsValue(false) ? again(now, attempt) : then.apply(now)));
+              second -> {
+                Map<String, Long> shown =
+                    question.wantsOneTimestamp()
+                        ? everywhere(Collections.max(second.values()))
+                        : second;
+                return shown.equals(first)
+                    ? CompletableFuture.completedFuture(shown)
+                    : each(question, (shard, keys) -> push(shard, second, shown))
+                        .thenCompose(pushed -> newest())
+                        .thenCompose(third -> validate(first, shown, third, from));
+              });
     }
 
-    private CompletableFuture<Map<String, Long>> agree(
-        Map<String, Long> base, Map<String, Long> now, int attempt) {
-      long top = Collections.max(now.values());
-      // The earlier collect counts. An expiry leaves no commit record, so a transaction could have
-      // seen a value that has expired by the later one, and written a key after that was collected.
-      if (!question.wantsOneTimestamp() || Collections.min(base.values()) == top) {
-        return CompletableFuture.completedFuture(base);
-      }
-      return each(question, (shard, keys) -> advance(shard, of(now, shard.name()), top))
-          .thenCompose(
-              all ->
-                  ifUnchanged(
-                      base, attempt, later -> CompletableFuture.completedFuture(everywhere(top))));
-    }
-
-    private CompletableFuture<Boolean> advance(Shard shard, long from, long to) {
-      return from == to
+    private CompletableFuture<Boolean> push(
+        Shard shard, Map<String, Long> from, Map<String, Long> to) {
+      long ts = of(to, shard.name());
+      return of(from, shard.name()) == ts
           ? CompletableFuture.completedFuture(true)
-          : LockResolver.urgently(shard.access(), new Request.Clock(to), deadline)
-              .thenApply(reply -> true);
+          : shards.pushes().push(shard.access(), ts, Deadline.after(STEP));
+    }
+
+    /* A change makes the third collect the first one of the next attempt. */
+    private CompletableFuture<Map<String, Long>> validate(
+        Map<String, Long> first, Map<String, Long> shown, Map<String, Long> third, long from) {
+      Deadline deadline = Deadline.after(STEP);
+      return each(
+              question,
+              (shard, keys) ->
+                  areUnchanged(
+                      shard, keys, of(first, shard.name()), of(third, shard.name()), deadline))
+          .thenCompose(
+              same ->
+                  same.containsValue(false)
+                      ? again(third, nanos() - from)
+                      : CompletableFuture.completedFuture(shown));
     }
 
     private Map<String, Long> everywhere(long ts) {
@@ -281,64 +296,47 @@ final class Snapshots {
           .collect(Collectors.toMap(group -> group, group -> ts));
     }
 
-    private CompletableFuture<Map<String, Long>> again(Map<String, Long> base, int attempt) {
-      if (attempt < ATTEMPTS) {
-        return validate(base, attempt + 1);
-      } else if (attempt == ATTEMPTS) {
-        return lastResort();
-      } else if (attempt < 2 * ATTEMPTS) { // a group that is not read has decided a transaction
-        return validatePaused(base, attempt + 1);
+    /* In a pause, keys change by transactions that a group decides which is not read. */
+    private CompletableFuture<Map<String, Long>> again(Map<String, Long> first, long tookNanos) {
+      fastestNanos = Math.min(fastestNanos, tookNanos);
+      boolean isPaused = !pauses.isEmpty();
+      if (++attempts < ATTEMPTS && (isPaused || nanos() - began < PATIENCE_NANOS)) {
+        return attempt(first);
+      } else if (!isPaused) {
+        return nodes == null ? paused() : throughNode(nodes);
       }
       return CompletableFuture.failedFuture(
           new UnavailableException("the keys have changed during each attempt to read them", null));
     }
 
-    private CompletableFuture<Map<String, Long>> lastResort() {
-      TimestampSource others = nodes;
-      if (others != null) {
-        KeySet all = question.keys().values().stream().reduce(KeySet.NONE, KeySet::and);
-        return others
-            .find(all.span(), ReadOptions.linearizable(), deadline)
-            .thenApply(this::everywhere);
-      }
-      return each(question, (shard, keys) -> pause(shard))
-          .thenCompose(all -> newest())
-          .thenCompose(base -> validatePaused(base, ATTEMPTS + 1))
+    /* Twice the time, because each node that is asked gets half of it. */
+    private CompletableFuture<Map<String, Long>> throughNode(TimestampSource node) {
+      KeySet all = question.keys().values().stream().reduce(KeySet.NONE, KeySet::and);
+      KeySet asked =
+          all.ranges().size() <= MOST_RANGES ? all : all.wholeGroups(shards.table().routes());
+      return node.find(
+              asked.ranges(), ReadOptions.linearizable(), Deadline.after(STEP.multipliedBy(2)))
+          .thenApply(this::everywhere);
+    }
+
+    /* The attempts so far tell how long the messages take. */
+    private CompletableFuture<Map<String, Long>> paused() {
+      Duration silence = SHORTEST_PAUSE.plusNanos(ATTEMPTS_IN_PAUSE * fastestNanos);
+      return each(question, (shard, keys) -> pause(shard, silence))
+          .thenCompose(all -> run())
           .whenComplete((found, error) -> resume());
     }
 
-    private CompletableFuture<BarrierCalls.Pause> pause(Shard shard) {
+    private CompletableFuture<BarrierCalls.Pause> pause(Shard shard, Duration silence) {
       return shard
           .access()
           .pauses()
-          .pause()
+          .pause(silence)
           .thenApply(
               pause -> {
                 pauses.put(shard.name(), pause);
                 return pause;
               });
-    }
-
-    /* The entry also extends the pause. Timestamp 1 lies behind every log. */
-    private CompletableFuture<Map<String, Long>> validatePaused(
-        Map<String, Long> base, int attempt) {
-      long top = question.wantsOneTimestamp() ? Collections.max(base.values()) : 1;
-      return each(
-              question,
-              (shard, keys) ->
-                  shard
-                      .access()
-                      .pauses()
-                      .bring(Objects.requireNonNull(pauses.get(shard.name())), top)
-                      .thenApply(done -> true))
-          .thenCompose(
-              all ->
-                  ifUnchanged(
-                      base,
-                      attempt,
-                      now ->
-                          CompletableFuture.completedFuture(
-                              question.wantsOneTimestamp() ? everywhere(top) : base)));
     }
 
     /* A leader that does not hear this ends its pause by itself. */

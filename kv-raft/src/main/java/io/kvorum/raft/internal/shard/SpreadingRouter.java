@@ -244,8 +244,7 @@ public final class SpreadingRouter implements Router {
       } else {
         single
             .watch(range, afterTs, progressEvery)
-            .subscribe(
-                new SpreadingWatch(subscriber, range, progressEvery != null, new OfWatches()));
+            .subscribe(new SpreadingWatch(subscriber, range, new OfWatches()));
       }
     };
   }

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -26,6 +27,7 @@ final class WatchedShards implements WatchedGroups {
   private final KeyRange range;
   private List<Shard> watched = List.of();
   private List<Long> stamps = List.of();
+  private long checkedVersion; // of the routes that the groups had at these stamps; 0: none
   private long movedAt; // when keys of the range last came to a group
 
   WatchedShards(Shards shards, KeyRange range) {
@@ -46,8 +48,14 @@ final class WatchedShards implements WatchedGroups {
               writers.add(shard);
               shares.add(new Share(group, shard.access().commits(), afterTs, shard::lastCommitTs));
             });
-    stamps = stampsOf(writers); // before the look at what they hold
-    boolean isKnown = table.parts(range).stream().allMatch(part -> isHeld(table, part));
+    // Each look may be a message. If the groups have changed since the last, areComplete tells.
+    boolean isKnown =
+        checkedVersion != 0 && table.version() == checkedVersion && writers.equals(watched);
+    if (!isKnown) {
+      stamps = stampsOf(writers); // before the look at what they hold
+      isKnown = table.parts(range).stream().allMatch(part -> isHeld(table, part));
+    }
+    checkedVersion = isKnown ? table.version() : 0;
     watched = isKnown ? writers : List.of();
     movedAt = table.isUnchangedSince(ts) ? 0 : table.since(range);
     if (!isKnown) {
@@ -69,15 +77,18 @@ final class WatchedShards implements WatchedGroups {
 
   @Override
   public boolean areComplete() {
-    return !watched.isEmpty() && stampsOf(watched).equals(stamps);
+    boolean areSame = !watched.isEmpty() && stampsOf(watched).equals(stamps);
+    checkedVersion = areSame ? checkedVersion : 0;
+    return areSame;
   }
 
   @Override
   public CompletableFuture<Long> whenMore(
-      long position, Map<String, Long> read, boolean tellsProgress) {
+      long position, Map<String, Long> read, long untilProgress) {
     if (watched.size() <= 1 || movedAt > position) { // the former group is left behind
       return whenReached(Math.max(position + 1, watched.size() <= 1 ? 0 : movedAt));
-    } else if (tellsProgress && watched.stream().anyMatch(shard -> hasPassed(shard, position))) {
+    } else if (untilProgress == 0
+        && watched.stream().anyMatch(shard -> hasPassed(shard, position))) {
       return whenReached(position + 1);
     }
     List<CompletableFuture<Long>> each =
@@ -92,8 +103,18 @@ final class WatchedShards implements WatchedGroups {
     CompletableFuture<Long> any =
         CompletableFuture.anyOf(each.toArray(CompletableFuture<?>[]::new))
             .thenApply(first -> position);
+    Future<?> alarm =
+        untilProgress == 0 || untilProgress == Long.MAX_VALUE
+            ? null
+            : shards.scheduler().after(untilProgress, () -> any.complete(position));
     CompletableFuture<Long> unused =
-        any.whenComplete((value, error) -> each.forEach(one -> one.cancel(false)));
+        any.whenComplete(
+            (value, error) -> {
+              each.forEach(one -> one.cancel(false));
+              if (alarm != null) {
+                alarm.cancel(false);
+              }
+            });
     return any;
   }
 
@@ -108,7 +129,7 @@ final class WatchedShards implements WatchedGroups {
   @Override
   public CompletableFuture<Long> whenReached(long ts) {
     if (!watched.isEmpty()) {
-      return new ResolvedTimestamp(watched, shards.scheduler()).whenReached(ts);
+      return new ResolvedTimestamp(watched, shards.pushes(), shards.scheduler()).whenReached(ts);
     }
     CompletableFuture<Long> pause = new CompletableFuture<>();
     shards.scheduler().later(PAUSE_NANOS, () -> pause.complete(ts));

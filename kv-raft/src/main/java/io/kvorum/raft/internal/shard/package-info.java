@@ -12,10 +12,10 @@
  *   <li><b>Transactions</b> over several groups are prepared in each, decided in one, and committed
  *       in the others, see {@link io.kvorum.raft.internal.shard.TwoPhaseCommit}. One in a single
  *       group is a single entry of its log.
- *   <li><b>Snapshots.</b> A read over several groups asks each of them twice, and counts if its
- *       keys have not changed in between, see {@link io.kvorum.raft.internal.shard.Snapshots}. A
- *       backup takes a cut: one timestamp of all groups, see {@link
- *       io.kvorum.raft.internal.shard.GlobalTimestamps}.
+ *   <li><b>Snapshots.</b> A read over several groups asks each of them up to three times, and
+ *       counts if its keys have not changed in between, see {@link
+ *       io.kvorum.raft.internal.shard.Snapshots}. A backup takes a cut: one timestamp of all
+ *       groups, see {@link io.kvorum.raft.internal.shard.GlobalTimestamps}.
  * </ul>
  *
  * <p>Why that is strictly serializable. A transaction that writes in several groups happens when

@@ -93,9 +93,9 @@ final class MergedReader implements CommitReader {
   }
 
   /** Completes once there may be more to hand out. */
-  CompletableFuture<Long> whenMore(boolean tellsProgress) {
+  CompletableFuture<Long> whenMore(long untilProgress) {
     return heldBack == 0
-        ? groups.whenMore(position, read, tellsProgress)
+        ? groups.whenMore(position, read, untilProgress)
         : groups.whenReached(heldBack);
   }
 

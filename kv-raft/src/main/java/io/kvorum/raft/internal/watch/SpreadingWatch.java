@@ -13,14 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A subscriber of the first group whose watch goes on over all groups once that group has routes.
  * Its subscription reads through {@link #reader}.
- *
- * @param tellsProgress whether it wants events without changes
  */
 public record SpreadingWatch(
-    Flow.Subscriber<? super CommitEvent> subscriber,
-    KeyRange range,
-    boolean tellsProgress,
-    Routes routes)
+    Flow.Subscriber<? super CommitEvent> subscriber, KeyRange range, Routes routes)
     implements Flow.Subscriber<CommitEvent> {
 
   /** The routes of the first group, which it may not have yet. */
@@ -64,14 +59,17 @@ public record SpreadingWatch(
    *
    * @param whenReached how its subscription waits for that one
    */
-  Reader reader(CommitReader alone, LongFunction<CompletableFuture<Long>> whenReached) {
-    return new Reader(this, alone, whenReached);
+  Reader reader(
+      CommitReader alone,
+      LongFunction<CompletableFuture<Long>> whenReached,
+      ProgressTimer progress) {
+    return new Reader(this, alone, whenReached, progress);
   }
 
   /** Looks for the routes after each read, and drops what it has read if they are there. */
   static final class Reader implements CommitReader { // it must not keep the subscriber
     private final KeyRange range;
-    private final boolean tellsProgress;
+    private final ProgressTimer progress;
     private final Routes routes;
     private final CommitReader alone;
     private final LongFunction<CompletableFuture<Long>> whenAloneReached;
@@ -80,9 +78,10 @@ public record SpreadingWatch(
     private Reader(
         SpreadingWatch watch,
         CommitReader alone,
-        LongFunction<CompletableFuture<Long>> whenAloneReached) {
+        LongFunction<CompletableFuture<Long>> whenAloneReached,
+        ProgressTimer progress) {
       this.range = watch.range();
-      this.tellsProgress = watch.tellsProgress();
+      this.progress = progress;
       this.routes = watch.routes();
       this.alone = alone;
       this.whenAloneReached = whenAloneReached;
@@ -120,7 +119,7 @@ public record SpreadingWatch(
     CompletableFuture<Long> whenReached(long ts) {
       MergedReader all = merged;
       if (all != null) {
-        return all.whenMore(tellsProgress);
+        return all.whenMore(progress.nanosUntilDue(ts));
       }
       CompletableFuture<Long> wait = whenAloneReached.apply(ts);
       routes.wakeWhenSpread(wait);

@@ -54,11 +54,12 @@ public class Subscriptions {
       @Nullable Duration progressEvery) {
     return subscriber -> {
       MergedReader reader = new MergedReader(groups.get(), range, afterTs);
+      ProgressTimer progress = new ProgressTimer(progressEvery, afterTs, Ticker.SYSTEM::nanos);
       subscribe(
           Objects.requireNonNull(subscriber, "subscriber"),
           reader,
-          next -> reader.whenMore(progressEvery != null),
-          new ProgressTimer(progressEvery, afterTs, Ticker.SYSTEM::nanos));
+          next -> reader.whenMore(progress.nanosUntilDue(next)),
+          progress);
     };
   }
 
@@ -68,7 +69,7 @@ public class Subscriptions {
       LongFunction<CompletableFuture<Long>> whenReached,
       ProgressTimer progress) {
     if (subscriber instanceof SpreadingWatch watch) {
-      SpreadingWatch.Reader both = watch.reader(reader, whenReached);
+      SpreadingWatch.Reader both = watch.reader(reader, whenReached, progress);
       subscribe(watch.subscriber(), both, both::whenReached, progress);
       return;
     }

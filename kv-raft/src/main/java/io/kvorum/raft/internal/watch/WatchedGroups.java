@@ -31,10 +31,11 @@ public interface WatchedGroups {
    *
    * @param position it has handed out everything up to here
    * @param read how far it has read some of the groups
-   * @param tellsProgress whether its subscriber wants the position to follow all commits
+   * @param untilProgress in so many nanoseconds its subscriber wants the position to have followed
+   *     all commits; Long.MAX_VALUE: never
    */
   default CompletableFuture<Long> whenMore(
-      long position, Map<String, Long> read, boolean tellsProgress) {
+      long position, Map<String, Long> read, long untilProgress) {
     return whenReached(position + 1);
   }
 

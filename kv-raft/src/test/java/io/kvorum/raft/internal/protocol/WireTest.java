@@ -47,7 +47,7 @@ class WireTest {
           new PeerRequest.AddMember("a", "b:1", 5),
           new PeerRequest.RemoveMember("a", 5),
           new PeerRequest.Digest(0),
-          new PeerRequest.Pause(),
+          new PeerRequest.Pause(700),
           new PeerRequest.Resume(7, 0),
           new PeerRequest.Turn(PeerRequest.Turn.Step.END, -7, BODY),
           new PeerRequest.Turn(PeerRequest.Turn.Step.TAKE, 3, BODY, 5),

@@ -16,7 +16,7 @@ class KeySetTest {
   @Test
   void joinsRangesThatTouch() {
     assertThat(KEYS.ranges()).containsExactly(range(1, 5), range(7, 9));
-    assertThat(KEYS.span()).isEqualTo(range(1, 9));
+
     assertThat(KEYS.and(KeySet.ALL)).isEqualTo(KeySet.ALL);
   }
 

@@ -12,7 +12,9 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.rpc.RpcServer;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -28,6 +30,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Flow;
+import java.util.function.Function;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +86,26 @@ final class RoundTripsTest {
         } finally {
           relay.shutdownNow();
         }
+      }
+    }
+  }
+
+  @Test
+  void aMemberKeepsTheCursorOfAHandle() {
+    try (KvNode node = KvNode.builder().dataDir(folder).requestTimeout(PATIENCE).start()) {
+      long ts = node.kv().put(key(1), key(1)).timestamp();
+      String address = Objects.requireNonNull(node.members().get("n1")).address();
+      try (PeerLinks links = PeerLinks.to(address, Dialling.PLAIN, 1 << 24, PATIENCE)) {
+        Function<CallProto.Builder, PeerAnswer> ask =
+            call -> links.ask(address, new PeerRequest.Call(call.build())).join();
+        PeerAnswer opened =
+            ask.apply(CallProto.newBuilder().setScan(Protos.applied(ts).setPin(true)));
+        long handle = ((PeerAnswer.Result) opened).result().getHandle();
+
+        assertThat(ask.apply(CallProto.newBuilder().setKeep(handle)))
+            .isInstanceOf(PeerAnswer.Result.class);
+        assertThat(ask.apply(CallProto.newBuilder().setKeep(handle + 1)))
+            .isInstanceOf(PeerAnswer.Refused.class);
       }
     }
   }
