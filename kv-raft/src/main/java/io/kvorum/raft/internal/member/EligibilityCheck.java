@@ -26,6 +26,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,7 +73,11 @@ public final class EligibilityCheck implements AutoCloseable {
   private final long patienceNanos;
   private final Worker worker;
 
+  /* Whether the directory was new at the start, or has turned out to be an older copy. */
+  private volatile boolean hasForgotten;
+
   // Of the thread.
+  private @Nullable EligibilityCheck ofNode; // while this replica goes by what its folder says
   private final Map<String, Standing> met = new TreeMap<>();
   private boolean told;
   private long majoritySince; // of a first start; 0: there was none yet
@@ -105,6 +110,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.others = new OtherMembers(self, members, peers);
     this.joins = joins;
     this.memory = memory;
+    this.hasForgotten = !memory.remembers();
     this.incarnations = incarnations;
     this.eligibility = eligibility;
     this.barrier = barrier;
@@ -112,6 +118,11 @@ public final class EligibilityCheck implements AutoCloseable {
     this.failed = failed;
     this.patienceNanos = patience.toNanos();
     this.worker = new Worker("kvorum-" + self + "-admission", this::run);
+  }
+
+  /** A further group forgets what its folder says if the first group of its node does. */
+  void dependOn(EligibilityCheck first) {
+    ofNode = hasForgotten ? null : first;
   }
 
   /** Begins; once. A group of one is admitted on return. */
@@ -138,7 +149,8 @@ public final class EligibilityCheck implements AutoCloseable {
         if (silent.containsValue(CompletionCause.NO_ANSWER)) {
           others.waitLonger();
         }
-        if (met.values().stream().anyMatch(Standing::outdatesAsker)) {
+        if (met.values().stream().anyMatch(Standing::outdatesAsker)
+            || (ofNode != null && ofNode.hasForgotten)) {
           startAnew();
         } else if (eligibility.isComplete()) {
           if (silent.isEmpty()) {
@@ -167,11 +179,7 @@ public final class EligibilityCheck implements AutoCloseable {
 
   /* Returns those that did not answer, with the reasons. */
   private Map<String, String> greet() {
-    SortedSet<String> members = new TreeSet<>(others.names());
-    members.add(self);
-    PeerRequest greeting =
-        new PeerRequest.Greeting(
-            self, memory.start().toString(), memory.remembers(), members, address);
+    PeerRequest greeting = greeting();
     Map<String, String> silent = new ConcurrentHashMap<>();
     Map<String, Standing> answers = new ConcurrentHashMap<>();
     CompletableFuture<?>[] asked =
@@ -201,8 +209,29 @@ public final class EligibilityCheck implements AutoCloseable {
     return silent;
   }
 
+  private PeerRequest greeting() {
+    SortedSet<String> members = new TreeSet<>(others.names());
+    members.add(self);
+    return new PeerRequest.Greeting(
+        self, memory.start().toString(), memory.remembers(), members, address);
+  }
+
+  /* For a further group, which must know it before it trusts this peer's answer. Any thread. */
+  private CompletableFuture<Boolean> isOutdatedFor(String peer) {
+    if (eligibility.hasAsked(peer)) {
+      return CompletableFuture.completedFuture(hasForgotten);
+    }
+    return others
+        .ask(peer, greeting())
+        .thenApply(
+            answer ->
+                hasForgotten
+                    || (answer instanceof PeerAnswer.Acquainted known && known.outdatesAsker()));
+  }
+
   private CompletableFuture<Standing> ask(String peer, PeerRequest greeting) {
     long now = Ticker.SYSTEM.nanos();
+    EligibilityCheck first = ofNode;
     return Ticker.SYSTEM.orTimeout(
         others
             .ask(peer, greeting)
@@ -212,7 +241,15 @@ public final class EligibilityCheck implements AutoCloseable {
                             && refused.refusal() == Refusal.INVALID
                         ? others.ask(peer, new PeerRequest.TermProbe(self)) // one of version 0.1
                         : CompletableFuture.completedFuture(answer))
-            .thenApply(answer -> standing(peer, answer, now)),
+            .thenApply(answer -> standing(peer, answer, now))
+            .thenCompose(
+                standing ->
+                    first == null
+                        ? CompletableFuture.completedFuture(standing)
+                        : first
+                            .isOutdatedFor(peer)
+                            .thenApply(
+                                outdated -> outdated ? standing.outdatingAsker() : standing)),
         others.answerMillis(),
         TimeUnit.MILLISECONDS);
   }
@@ -236,6 +273,8 @@ public final class EligibilityCheck implements AutoCloseable {
   /* Another replica has seen a later start of this one, so this directory is an older copy. */
   private void startAnew() {
     boolean tookPart = eligibility.isComplete();
+    hasForgotten = true;
+    ofNode = null;
     memory.forget();
     met.clear();
     LOG.warn(

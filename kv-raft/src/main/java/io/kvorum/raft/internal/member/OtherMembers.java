@@ -15,7 +15,8 @@ import java.util.function.BiFunction;
 
 /**
  * The members of the group without this replica. One whose directory is new has only its settings
- * to go by at first, and members may have joined and left since these were written. Of one thread.
+ * to go by at first, and members may have joined and left since these were written. One thread
+ * changes it.
  */
 final class OtherMembers {
 
@@ -28,7 +29,7 @@ final class OtherMembers {
   private long answerMillis = SHORTEST_ANSWER_MILLIS;
 
   /* Each with the name by which it is asked, or its address if the settings do not name it. */
-  private Map<String, String> known = new TreeMap<>();
+  private volatile Map<String, String> known = new TreeMap<>();
 
   /**
    * @param members names of all members, this replica included, as its log or its settings have

@@ -22,4 +22,9 @@ record Standing(
   boolean isNew() {
     return term == 0 && !remembers;
   }
+
+  /** The same from a replica that has seen a later start of the asker. */
+  Standing outdatingAsker() {
+    return new Standing(term, remembers, true, beganWithAsker, isAfterRemoval);
+  }
 }

@@ -55,7 +55,9 @@
  * others, and they keep the newest. A replica that is told of a later start than its own, or of
  * another one with its number, begins to ask. A replica neither gives its vote to another one nor
  * takes that one's before it has asked it, so a majority in which the older copy and the next
- * leader meet finds it out. Nobody can tell when all who saw the later start are away.
+ * leader meet finds it out. Nobody can tell when all who saw the later start are away. A further
+ * group also asks each peer about the node's first group, and forgets when that does: a peer may
+ * have met the later start in the first group only.
  */
 @NullMarked
 package io.kvorum.raft.internal.member;

@@ -6,6 +6,7 @@ import io.kvorum.raft.internal.member.GuardedServices;
 import io.kvorum.raft.internal.member.Handshake;
 import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.member.KnownMembers;
+import io.kvorum.raft.internal.member.NodeChecks;
 import io.kvorum.raft.internal.member.PortGuard;
 import io.kvorum.raft.internal.member.VotingEligibility;
 import io.kvorum.raft.internal.protocol.Addressed;
@@ -64,6 +65,7 @@ public final class RaftPort {
   private final Heartbeats heartbeats;
   private final GroupSeat first;
   private final Runnable releaseHost;
+  private final NodeChecks checks = new NodeChecks();
   private final ClientId client = ClientId.randomId();
 
   /* The groups by their ids, and what tells their messages apart. */
@@ -220,6 +222,11 @@ public final class RaftPort {
   /** Hears the groups that count this node as a member. */
   public GroupCalls calls() {
     return calls;
+  }
+
+  /** The checks of whether the replicas of this node may vote. */
+  public NodeChecks checks() {
+    return checks;
   }
 
   /** The place of the first group. */

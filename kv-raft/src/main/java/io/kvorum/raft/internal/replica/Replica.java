@@ -273,6 +273,7 @@ public final class Replica {
             state.clock(),
             state.events()::broken,
             settings.electionMax());
+    seat.port().checks().add(settings.cluster(), eligibilityCheck);
     this.removal =
         new Removal(
             server,
