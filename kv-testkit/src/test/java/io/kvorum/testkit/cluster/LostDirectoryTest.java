@@ -101,6 +101,48 @@ class LostDirectoryTest {
     }
   }
 
+  @Test
+  void aFurtherGroupOfAnOlderCopyDoesNotVoteWhenOnlyTheFirstIsKnownBetter() throws IOException {
+    Duration patience = Duration.ofSeconds(30);
+    Path copy = folder.resolve("copy");
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+      cluster.awaitKv().put(key(0), key(0));
+      cluster.running().forEach(node -> node.groups().add("a", cluster.group()));
+      await()
+          .atMost(patience)
+          .until(
+              () ->
+                  cluster.running().stream()
+                      .allMatch(node -> node.groups().get("a").ready().isYes()));
+      cluster.stop("n2");
+      copy(cluster.directory("n2"), copy);
+      Path seenInA = cluster.directory("n3").resolve("groups/a/PEERS");
+      byte[] beforeTheLaterStart = Files.readAllBytes(seenInA);
+      cluster.start("n2");
+      Path seen = cluster.directory("n3").resolve("PEERS");
+      await().atMost(patience).until(() -> Files.readString(seen).matches("(?s).*n2 \\d+/2/.*"));
+      cluster.stop("n3");
+      Files.write(seenInA, beforeTheLaterStart); // as if it had stopped a moment earlier
+      ReplicatedKv ofN1 = cluster.node("n1").groups().get("a").kv().withTimeout(patience);
+      for (int i = 0; i < WRITES; i++) {
+        assertThat(ofN1.put(key(i), key(i)).timestamp()).isPositive();
+      }
+      cluster.stop("n1");
+      cluster.stop("n2");
+      delete(cluster.directory("n2"));
+      copy(copy, cluster.directory("n2"));
+
+      ReplicatedKv ofN3 = cluster.start("n3").groups().get("a").kv();
+      cluster.start("n2");
+
+      assertThatThrownBy(() -> found(ofN3.withTimeout(Duration.ofSeconds(6))))
+          .isInstanceOf(UnavailableException.class);
+      cluster.start("n1");
+      assertThat(found(ofN3.withTimeout(patience))).hasSize(WRITES);
+      await().atMost(patience).until(() -> cluster.node("n2").groups().get("a").ready().isYes());
+    }
+  }
+
   /** The survivor could never be elected without the other one's vote. */
   @Test
   void aGroupOfTwoGoesOnWhenOneIsEmptied() throws IOException {
