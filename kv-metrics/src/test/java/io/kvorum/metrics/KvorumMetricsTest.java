@@ -140,6 +140,7 @@ class KvorumMetricsTest {
         .map(Meter::getId)
         .filter(id -> group.equals(id.getTag("group")))
         .map(Meter.Id::getName)
+        .filter(name -> !name.equals("kvorum.placement.steps")) // of the node, not of a group
         .distinct()
         .sorted()
         .toList();

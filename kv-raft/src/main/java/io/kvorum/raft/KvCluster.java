@@ -252,6 +252,17 @@ public final class KvCluster {
     change(next -> next.putZones(host.id(), zone));
   }
 
+  /** Has the catalog name this node as the only voter of a group that it restores. */
+  void placeAlone(String name) {
+    if (host.settings().replicas() > 0) {
+      PlacementProto.Group alone =
+          PlacementProto.Group.newBuilder()
+              .putVoters(host.id(), host.settings().self().address())
+              .build();
+      change(next -> next.putGroups(name, alone));
+    }
+  }
+
   private void checkNode(String node) {
     if (!first.seat().members().known().containsKey(node)) {
       boolean unused = status().canStop(node); // a further group may still count it

@@ -614,6 +614,7 @@ public final class KvGroups {
       if (lookAgain.hasPassed()) { // its members may have come back meanwhile
         checkLost(name);
       }
+      cluster.placeAlone(name);
       synchronized (changes) {
         first.state().serving().check();
         Optional.ofNullable(groups.get(name)).ifPresent(old -> drop(old, false));
@@ -638,13 +639,10 @@ public final class KvGroups {
     for (KvGroup group : groups.values()) {
       String name = group.name();
       try {
-        Lineage lineage =
-            group.failure().isEmpty()
-                ? Lineage.of(group.replica().state().store())
-                : new Lineage(List.of());
+        Lineage lineage = lineage(group);
         if ((sharding.isRetired(name) || forks.isOutdated(name, lineage)) && !isNamesake(group)) {
           endOld(group, sharding.isRetired(name));
-        } else {
+        } else if (group.failure().isEmpty()) {
           forks.note(name, lineage);
         }
       } catch (IllegalStateException e) {
@@ -688,12 +686,27 @@ public final class KvGroups {
         && StateReads.twoPhases(group.replica().state().store()).holdingsTs() == 0;
   }
 
-  /** Deletes a replica that its group does not count any more. */
+  /** Deletes a replica that its group does not count any more. One of an older history is kept. */
   void discard(String name) {
     synchronized (changes) {
-      if (!closed) {
-        drop(get(name), true);
+      if (closed) {
+        return;
       }
+      KvGroup group = get(name);
+      if (sharding.forks().isOutdated(name, lineage(group))) {
+        setAside(group);
+      } else {
+        drop(group, true);
+      }
+    }
+  }
+
+  /* Empty if its store cannot be read. A replica that has failed keeps its files open. */
+  private static Lineage lineage(KvGroup group) {
+    try {
+      return Lineage.of(group.replica().state().store());
+    } catch (KvException e) {
+      return new Lineage(List.of());
     }
   }
 

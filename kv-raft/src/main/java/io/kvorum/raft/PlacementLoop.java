@@ -212,8 +212,11 @@ final class PlacementLoop {
 
   private void follow(String name, PlacementProto.Group placed, Survey survey) {
     Layout.Group group = survey.group(name);
-    if (groups.all().containsKey(name)) {
-      if (PlacementPlan.mayDiscard(group, host.id(), host.settings().replicas())
+    KvGroup own = groups.all().get(name);
+    if (own != null) {
+      // One that has caught up is a member, whatever replicas of an older history tell.
+      if (own.behind().isPresent()
+          && PlacementPlan.mayDiscard(group, host.id(), host.settings().replicas())
           && !isNamesake(name, survey)) {
         LOG.info("{}: its copy of group {} is not needed, and is deleted", host.id(), name);
         groups.discard(name);

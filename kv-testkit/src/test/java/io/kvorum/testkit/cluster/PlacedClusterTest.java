@@ -19,6 +19,7 @@ import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -172,6 +173,37 @@ final class PlacedClusterTest {
     start(2); // its copy counts it as a voter, and only two others have the data
     awaitVoters(FIRST_THREE);
     assertThat(node(2).groups().get("a").kv().get(bytes("later"))).isEqualTo(bytes("x"));
+  }
+
+  @Test
+  void aGroupThatIsRestoredElsewhereIsPlacedThereAndItsOldReplicaIsKept() {
+    replicas = 1;
+    builder(0).init();
+    start(0, 1, 2);
+    until(() -> node(0).members().size() == 3);
+    node(0).cluster().createGroup("beside-the-first", PATIENCE);
+    node(0).cluster().createGroup("a", PATIENCE);
+    node(0).groups().route(Routes.all("a"));
+    until(() -> votersOfA().equals(List.of("kv-1")) || votersOfA().equals(List.of("kv-2")));
+    int lost = votersOfA().contains("kv-1") ? 1 : 2;
+    int other = 3 - lost;
+    var unused = node(0).groups().sharded().put(bytes("kept"), bytes("x"));
+    var unusedMoment = node(0).groups().backup(folder.resolve("backups"));
+    stop(lost);
+
+    unused = node(other).groups().restore("a", folder.resolve("backups"));
+
+    until(() -> votersOfA().equals(List.of("kv-" + other)));
+    start(lost);
+    until(() -> Files.isDirectory(folder.resolve("kv-" + lost).resolve("outdated")));
+    assertThat(node(lost).groups().sharded().get(bytes("kept"))).isEqualTo(bytes("x"));
+  }
+
+  private List<String> votersOfA() {
+    return node(0).cluster().status().groups().stream()
+        .filter(group -> group.name().equals("a"))
+        .flatMap(group -> group.voters().stream())
+        .toList();
   }
 
   @Test

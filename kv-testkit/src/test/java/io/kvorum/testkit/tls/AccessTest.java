@@ -11,9 +11,12 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.kvorum.api.Codec;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
 import io.kvorum.api.KvMirror;
 import io.kvorum.api.Mutation;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.Routes;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.wire.Commands;
@@ -152,6 +155,28 @@ class AccessTest {
           .contains(REFUSED);
     }
     assertThat(n1.kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
+  void aReaderNamesNoTimeAndStillReadsSeveralGroupsAtOneMoment() {
+    KvNode n1 = found(tls(1).allowRead(host(2)));
+    List.of("a", "b").forEach(name -> n1.groups().add(name, "n1=" + at(1)).awaitLeader(PATIENCE));
+    n1.groups().route(Routes.all("a").from(new byte[] {2}, "b"));
+    n1.groups().sharded().put(new byte[] {1}, KEY);
+    n1.groups().sharded().put(new byte[] {3}, KEY); // group a is behind this commit
+
+    try (KvorumClient reader = client(2)) {
+      assertThat(
+              reader
+                  .sharded()
+                  .scanPage(KeyRange.all(), false, 10, ReadOptions.linearizable())
+                  .entries())
+          .hasSize(2);
+    }
+    Request ahead =
+        new Request.Clock(n1.kv().put(KEY, KEY).timestamp() + 1, Request.Clock.Kind.FOLLOW);
+    assertThat(ask(2, new PeerRequest.Submit(Commands.of(ahead), PATIENCE.toMillis())).toString())
+        .contains(REFUSED);
   }
 
   private KvorumClient client(int host) {

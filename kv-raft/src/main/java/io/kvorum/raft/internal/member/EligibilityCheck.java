@@ -73,7 +73,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private final long patienceNanos;
   private final Worker worker;
 
-  /* Whether the directory was new at the start, or has turned out to be an older copy. */
+  /* Whether the directory has turned out to be an older copy, in this start or the one before. */
   private volatile boolean hasForgotten;
 
   // Of the thread.
@@ -110,7 +110,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.others = new OtherMembers(self, members, peers);
     this.joins = joins;
     this.memory = memory;
-    this.hasForgotten = !memory.remembers();
+    this.hasForgotten = memory.isOlderCopy();
     this.incarnations = incarnations;
     this.eligibility = eligibility;
     this.barrier = barrier;
@@ -122,7 +122,7 @@ public final class EligibilityCheck implements AutoCloseable {
 
   /** A further group forgets what its folder says if the first group of its node does. */
   void dependOn(EligibilityCheck first) {
-    ofNode = hasForgotten ? null : first;
+    ofNode = memory.remembers() ? first : null;
   }
 
   /** Begins; once. A group of one is admitted on return. */

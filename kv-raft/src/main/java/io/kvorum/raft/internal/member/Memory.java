@@ -29,4 +29,7 @@ public interface Memory {
 
   /** The directory holds all that the replica has promised, but for votes up to this term. */
   void remember(long votesAbove);
+
+  /** Whether it has forgotten because it was an older copy, and does not remember again yet. */
+  boolean isOlderCopy();
 }

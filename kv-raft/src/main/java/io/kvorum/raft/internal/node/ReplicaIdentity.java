@@ -61,6 +61,7 @@ public final class ReplicaIdentity implements Memory {
   private static final String REPLICA = "replica";
   private static final String MEMBERS = "members";
   private static final String START = "start";
+  private static final String OLDER_COPY = "olderCopy";
   private static final String REMEMBERS = "remembers";
   private static final String VOTES_ABOVE = "votesAbove";
   private static final String BEGAN_WITH = "beganWith";
@@ -385,13 +386,20 @@ public final class ReplicaIdentity implements Memory {
   @Override
   public synchronized void forget() {
     properties.setProperty(REMEMBERS, "false");
+    properties.setProperty(OLDER_COPY, "true");
     properties.remove(START);
     countStart();
     store();
   }
 
   @Override
+  public synchronized boolean isOlderCopy() {
+    return properties.containsKey(OLDER_COPY);
+  }
+
+  @Override
   public synchronized void remember(long votesAbove) {
+    properties.remove(OLDER_COPY);
     properties.setProperty(REMEMBERS, "true");
     properties.setProperty(VOTES_ABOVE, String.valueOf(votesAbove));
     store();

@@ -105,8 +105,11 @@ record Authorization(Identities members, Identities nodes) {
     if (request instanceof Request.Once once) {
       return sender.may(Right.WRITE) && maySubmit(once.request(), sender);
     } else if (request instanceof Request.Clock clock) {
-      // A read or a watch of several groups lets the time of a quiet one pass.
-      return clock.kind() != Request.Clock.Kind.LEAP;
+      // A read or a watch of several groups lets the time of a quiet one pass. A reader names no
+      // time: it has a member follow, which asks the other groups first.
+      return sender.may(Right.WRITE)
+          ? clock.kind() != Request.Clock.Kind.LEAP
+          : clock.kind() == Request.Clock.Kind.OWN && clock.atLeast() == 0;
     }
     return sender.may(Right.WRITE)
         && (request instanceof Request.Write

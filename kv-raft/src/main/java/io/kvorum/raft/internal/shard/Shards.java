@@ -257,7 +257,10 @@ final class Shards implements AutoCloseable {
       scheduler.later(
           TimeUnit.MILLISECONDS.toNanos(Math.max(over, SILENT_MILLIS)),
           () -> {
-            if (answers.stream().anyMatch(one -> !one.isDone() || one.isCompletedExceptionally())) {
+            // A log that is ahead of the clocks passes at half speed, and may not be there yet.
+            if (LogTime.millisOf(ts) - follower.millis() <= SILENT_MILLIS
+                && answers.stream()
+                    .anyMatch(one -> !one.isDone() || one.isCompletedExceptionally())) {
               found.complete(ts);
             }
           });

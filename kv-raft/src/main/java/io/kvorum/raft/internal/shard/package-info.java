@@ -23,8 +23,9 @@
  * it was, its locks keep that so until each part has ended, and nobody has seen any of it. It
  * counts from its decision, which comes later. A read of one group that could miss a decided
  * transaction commits its part first, see {@link io.kvorum.raft.internal.shard.ShardTimestamps}. A
- * snapshot shows values that all its keys had at one moment of the call. A cut is a moment at which
- * no group writes; what was decided before it is committed everywhere before the cut gets its
+ * snapshot shows values that all its keys had at one moment of the call, but that two values which
+ * expire in different groups during the call may show so in either order. A cut is a moment at
+ * which no group writes; what was decided before it is committed everywhere before the cut gets its
  * timestamp.
  *
  * <p><b>Keys that move.</b> {@link io.kvorum.raft.internal.shard.MigrationScheduler} has the

@@ -93,6 +93,11 @@ class HandshakeTest {
   private static final class Remembering implements Memory {
 
     @Override
+    public boolean isOlderCopy() {
+      return false;
+    }
+
+    @Override
     public Incarnation start() {
       return new Incarnation(1, 1, 1);
     }
