@@ -100,6 +100,30 @@ class BackupTest {
   }
 
   @Test
+  void damageToARestoredReplicaDoesNotReachItsBackup() throws IOException {
+    Path backups = folder.resolve("backups");
+    Backup backup;
+    try (KvNode node = KvNode.open(folder.resolve("data"))) {
+      put(node, 100);
+      backup = node.backup(backups);
+    }
+    for (Path source : List.of(backups, backup.path())) {
+      Path restored = folder.resolve("from-" + source.getFileName());
+      Commit unused = KvNode.builder().dataDir(restored).restore(source);
+      try (Stream<Path> files = Files.walk(restored.resolve("store"))) {
+        List<Path> tables = files.filter(file -> file.toString().endsWith(".sst")).toList();
+        assertThat(tables).isNotEmpty();
+        for (Path table : tables) {
+          flip(table, 0);
+        }
+      }
+
+      assertThat(BackupFolder.verify(backups).problems()).isEmpty();
+      assertThat(restored.resolve("restoring")).doesNotExist();
+    }
+  }
+
+  @Test
   void aDamagedBackupIsRefusedByTheNameOfTheFile() throws IOException {
     Path backups = folder.resolve("backups");
     Path stream = folder.resolve("stream");

@@ -100,7 +100,12 @@ class EarlierBackupTest {
     Path dir = Files.createTempDirectory(folder, "store");
     try (CheckpointableStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
       Commit last =
-          Restore.fill(store, BlobStore.open(source.resolveSibling("parts")), source, upTo);
+          Restore.fill(
+              store,
+              BlobStore.open(source.resolveSibling("parts")),
+              source,
+              upTo,
+              source.resolveSibling("restoring"));
       assertThat(store.existsAt(LARGE, last.timestamp())).isTrue();
       byte[] value = store.getAt(NUMBER, last.timestamp());
       assertThat(value).isNotNull();

@@ -57,7 +57,9 @@ final class Folders {
     Path dir = Files.createTempDirectory(source.getParent(), "restored");
     try (CheckpointableStore store =
         RocksMvccStore.open(dir.resolve("store"), StoreOptions.defaults())) {
-      Commit last = Restore.fill(store, BlobStore.open(dir.resolve("parts")), source, upTo);
+      Commit last =
+          Restore.fill(
+              store, BlobStore.open(dir.resolve("parts")), source, upTo, dir.resolve("restoring"));
       byte[] value = store.getAt(KEY, last.timestamp());
       return value == null ? "" : new String(value, UTF_8);
     }

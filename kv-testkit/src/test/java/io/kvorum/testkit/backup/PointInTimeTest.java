@@ -152,7 +152,12 @@ class PointInTimeTest {
     Path dir = folder.resolve("restored" + number);
     try (CheckpointableStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
       Commit last =
-          Restore.fill(store, BlobStore.open(backups.resolveSibling("parts")), backups, moment);
+          Restore.fill(
+              store,
+              BlobStore.open(backups.resolveSibling("parts")),
+              backups,
+              moment,
+              backups.resolveSibling("restoring"));
       assertThat(last.timestamp()).isLessThanOrEqualTo(moment);
       Map<String, String> found = new TreeMap<>();
       for (KeyValue entry : store.scanAt(KeyRange.all(), 1_000, last.timestamp())) {

@@ -9,12 +9,14 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.SnapshotFormatException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.blob.LocalBlobs;
+import io.kvorum.store.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,23 +47,25 @@ public final class Restore {
    * @param source a folder of backups, one backup of it, or a file with a backup stream
    * @param upTo the last commit timestamp that is wanted; {@link MvccStore#LATEST} for everything.
    *     Only a folder has more than one moment
+   * @param scratch a name for a folder on the store's disk, which is gone on return
    * @return the last commit that the store holds now
    * @throws InvalidArgumentException if there is no backup, or none that is old enough
    * @throws StoreCorruptException if a file was cut, changed or lost, naming it; or if the commits
    *     before the wanted one are not in the folder
    */
-  public static Commit fill(CheckpointableStore store, LocalBlobs parts, Path source, long upTo) {
+  public static Commit fill(
+      CheckpointableStore store, LocalBlobs parts, Path source, long upTo, Path scratch) {
     boolean isFolder = Files.isDirectory(source) && !BackupNote.isBackup(source);
     if (!isFolder && upTo != MvccStore.LATEST) {
       throw new InvalidArgumentException(
           source + " is a single backup, of one moment; name the folder to choose another moment");
     }
     if (isFolder) {
-      fromFolder(store, parts, source, upTo, false);
+      fromFolder(store, parts, source, upTo, false, scratch);
     } else if (Files.isDirectory(source)) {
       BackupNote backup = BackupNote.read(source);
       backup.verifyStore();
-      store.installCheckpoint(backup.database());
+      install(store, backup, scratch);
       fillParts(store, parts, source, backup);
     } else {
       stream(store, parts, source);
@@ -77,8 +81,8 @@ public final class Restore {
    *     another group may have the rest of a transaction
    */
   public static Commit fillOneOfAll(
-      CheckpointableStore store, LocalBlobs parts, Path source, long moment) {
-    fromFolder(store, parts, source, moment, true);
+      CheckpointableStore store, LocalBlobs parts, Path source, long moment, Path scratch) {
+    fromFolder(store, parts, source, moment, true, scratch);
     return new Commit(store.lastCommitTs(), store.appliedPosition());
   }
 
@@ -107,12 +111,35 @@ public final class Restore {
     return own;
   }
 
+  /* The store links the table files that it installs. Damage to them must not reach the backup. */
+  private static void install(CheckpointableStore store, BackupNote backup, Path scratch) {
+    try {
+      Files.createDirectory(scratch);
+      try {
+        for (Path file : DurableFiles.list(backup.database())) {
+          Files.copy(file, scratch.resolve(file.getFileName().toString()));
+        }
+        store.installCheckpoint(scratch);
+      } finally {
+        DurableFiles.deleteTree(scratch);
+      }
+    } catch (IOException e) {
+      throw new StoreFailedException(
+          "the backup was not copied to " + scratch + ": " + DiskError.reason(e), e);
+    }
+  }
+
   private static void fromFolder(
-      CheckpointableStore store, LocalBlobs parts, Path folder, long upTo, boolean isOfAll) {
+      CheckpointableStore store,
+      LocalBlobs parts,
+      Path folder,
+      long upTo,
+      boolean isOfAll,
+      Path scratch) {
     try {
       RestorePlan plan = new RestorePlan(folder);
       BackupNote base = plan.base(upTo, BackupNote::verifyStore).orElseThrow(() -> noBase(plan));
-      store.installCheckpoint(base.database());
+      install(store, base, scratch);
       RestorePlan.Walk walk;
       try (LogReplay replay = new LogReplay(store, upTo)) {
         walk = plan.walk(base, (file, entry) -> replay.add(entry));

@@ -34,6 +34,8 @@ public final class RestoredDirectory {
 
   private static final String LOST_AND_FOUND = "lost+found"; // of a disk that is mounted here
 
+  private static final String SCRATCH = "restoring";
+
   private final NodeSettings settings;
   private final Path root;
 
@@ -77,7 +79,7 @@ public final class RestoredDirectory {
     try (DirectoryLock lock = DirectoryLock.take(root);
         CheckpointableStore store = StoppedReplica.openStore(root)) {
       lock.mark();
-      Commit last = Restore.fill(store, parts, source, MvccStore.LATEST);
+      Commit last = Restore.fill(store, parts, source, MvccStore.LATEST, root.resolve(SCRATCH));
       check.accept(store);
       HistoryFork.beginInCluster(store, root, ofGroup.cluster());
       ReplicaIdentity.write(root, ofGroup);
@@ -152,8 +154,8 @@ public final class RestoredDirectory {
     try (CheckpointableStore store = RocksMvccStore.open(root.resolve("store"), options)) {
       Commit last =
           isOfMany
-              ? Restore.fillOneOfAll(store, parts, source, upTo)
-              : Restore.fill(store, parts, source, upTo);
+              ? Restore.fillOneOfAll(store, parts, source, upTo, root.resolve(SCRATCH))
+              : Restore.fill(store, parts, source, upTo, root.resolve(SCRATCH));
       HistoryFork.begin(store, root, settings.cluster(), isOfMany ? upTo : last.timestamp());
       return last;
     }
