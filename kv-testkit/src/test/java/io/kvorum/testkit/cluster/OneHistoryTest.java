@@ -80,7 +80,11 @@ class OneHistoryTest {
     KvNode node = start(builder);
     await()
         .atMost(PATIENCE)
-        .until(() -> node.ready().isYes() && node.featureLevel() >= Request.HISTORY_LEVEL);
+        .untilAsserted(
+            () -> {
+              assertThat(node.ready().isYes()).as(node.ready().reason()).isTrue();
+              assertThat(node.featureLevel()).isGreaterThanOrEqualTo(Request.HISTORY_LEVEL);
+            });
     return node;
   }
 
