@@ -47,8 +47,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A folder that passes the check restores, whatever was done to it or written into it. */
 @Timeout(300)
@@ -318,7 +316,6 @@ class BackupFolderTest {
   /** Opening a named pipe blocks until it has a reader. */
   @Test
   @EnabledOnOs({OS.LINUX, OS.MAC})
-  @Execution(ExecutionMode.CONCURRENT) // it waits for ten seconds
   void aDiskThatHangsIsAProblemAndTheAgeGrows() throws Exception {
     Path pipe = folder.resolve("pipe");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();

@@ -35,13 +35,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** An operator who waits for ready() between steps exchanges disks and hosts, and loses nothing. */
 @Timeout(400)
 @Tag("slow")
-@Execution(ExecutionMode.CONCURRENT) // they mostly wait
 final class CaughtUpTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);

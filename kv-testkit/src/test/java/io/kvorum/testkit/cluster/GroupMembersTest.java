@@ -30,8 +30,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A further group takes replicas in and lets them go, as the first group of its nodes does. */
 @Timeout(180)
@@ -153,7 +151,6 @@ final class GroupMembersTest {
   }
 
   @Test
-  @Execution(ExecutionMode.CONCURRENT) // it waits for ten seconds
   void aGroupThatNobodyHasCannotBeJoined() {
     assertThatThrownBy(() -> nodes.get("n1").groups().join("stock"))
         .isInstanceOf(UnavailableException.class)

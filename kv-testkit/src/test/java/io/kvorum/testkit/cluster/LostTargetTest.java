@@ -27,8 +27,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -38,7 +36,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(180)
 @Tag("slow")
-@Execution(ExecutionMode.CONCURRENT) // they mostly wait
 final class LostTargetTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -32,15 +32,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No start makes two groups of one, and two histories never mix. */
 @Timeout(240)
 @Tag("slow")
-@Execution(ExecutionMode.CONCURRENT) // they mostly wait
 class OneHistoryTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

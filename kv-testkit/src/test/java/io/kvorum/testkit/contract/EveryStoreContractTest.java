@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.DynamicContainer.dynamicContainer;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.kvorum.api.InvalidArgumentException;
@@ -28,6 +30,10 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -38,6 +44,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicNode;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -100,13 +107,13 @@ class EveryStoreContractTest {
         promises(
             "further group of a node",
             cluster.running().stream().map(node -> node.groups().get(OF_NODES).kv()).toList()),
-        OwnThread.begin(
+        begin(
             "sharded store of a client",
             ShardedKvContractTest.promises(ofClients(KvorumClient::sharded))));
   }
 
   private static DynamicContainer promises(String store, List<ReplicatedKv> replicas) {
-    return OwnThread.begin(
+    return begin(
         store,
         ReplicatedKvContract.promises().stream()
             .map(
@@ -114,6 +121,18 @@ class EveryStoreContractTest {
                     dynamicTest(
                         store + ": " + promise.words(),
                         () -> promise.check(replicas, store + "/" + promise.words() + "/"))));
+  }
+
+  /* The promises mostly wait, and these stores share no keys. So each store has a thread. */
+  private static DynamicContainer begin(String store, Stream<DynamicTest> tests) {
+    ExecutorService thread = Executors.newSingleThreadExecutor();
+    List<DynamicTest> ends = new ArrayList<>();
+    for (DynamicTest test : tests.toList()) {
+      Future<?> end = thread.submit(() -> assertDoesNotThrow(test.getExecutable()));
+      ends.add(dynamicTest(test.getDisplayName(), () -> end.get(10, TimeUnit.MINUTES)));
+    }
+    thread.shutdown();
+    return dynamicContainer(store, ends);
   }
 
   /** A store, and the place where its calls are counted. */

@@ -3,6 +3,7 @@ package io.kvorum.testkit.contract;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicContainer.dynamicContainer;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.kvorum.api.Commit;
@@ -60,7 +61,7 @@ class ReplicatedKvContractTest {
       tests.add(dynamicTest(words, () -> promise.check(replicas(cluster), words + "/")));
     }
     // javadoc ends
-    return OwnThread.begin(name, tests.stream());
+    return dynamicContainer(name, tests);
   }
 
   private static List<ReplicatedKv> replicas(LocalCluster cluster) {
