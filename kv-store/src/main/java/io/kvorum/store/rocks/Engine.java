@@ -478,6 +478,8 @@ final class Engine implements AutoCloseable {
       }
     } finally {
       closed = true;
+      // Timers of Ratis and Netty refer to a closed node for up to a minute, and so may its user.
+      newest.release();
       db.close();
     }
   }

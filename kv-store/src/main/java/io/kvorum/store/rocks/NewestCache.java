@@ -85,6 +85,12 @@ final class NewestCache {
     }
   }
 
+  /** Gives the memory back. Nobody may use the cache meanwhile. */
+  void release() {
+    ring = new byte[0];
+    table = new long[0];
+  }
+
   /** The newest version of the key, as a copy; null when it is not held. */
   byte @Nullable [] get(HashedKey key) {
     int slot = find(key);

@@ -10,8 +10,10 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -45,6 +47,30 @@ class CachedReadsTest {
   @AfterEach
   void close() {
     store.close();
+  }
+
+  @Test
+  void closedStoresHoldNoCache(@TempDir Path others) {
+    int stores = 16;
+    long before = heapInUse();
+    List<RocksMvccStore> closed = new ArrayList<>();
+
+    for (int i = 0; i < stores; i++) {
+      try (RocksMvccStore other =
+          RocksMvccStore.open(others.resolve("s" + i), StoreOptions.defaults())) {
+        other.applyMutations(
+            List.of(Mutation.put(new byte[] {1}, new byte[] {2})), List.of(), 0, 1);
+        closed.add(other);
+      }
+    }
+    // A collector may leave some garbage where it is, so the bound is wide.
+    assertThat(heapInUse() - before).isLessThan(stores * (32L << 20) / 4);
+    Reference.reachabilityFence(closed);
+  }
+
+  private static long heapInUse() {
+    System.gc();
+    return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
   }
 
   @Test

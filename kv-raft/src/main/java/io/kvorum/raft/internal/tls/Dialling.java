@@ -43,7 +43,9 @@ public final class Dialling {
 
   /** To be run when {@link #toAll} has changed. */
   public void onChange(Runnable action) {
-    changed = action;
+    if (fallsBack) { // else it never changes, and PLAIN would keep the last node for good
+      changed = action;
+    }
   }
 
   /** For a connection to this address; null for plain text. */
