@@ -56,6 +56,7 @@ final class EventReader implements CommitReader {
   /**
    * One that reads a part of a longer watch.
    *
+   * @param afterTs how far it has come, maybe in a history that the group has left since
    * @param startTs where the subscriber has begun
    */
   EventReader(
@@ -65,7 +66,11 @@ final class EventReader implements CommitReader {
       long afterTs,
       ForkCheck forks,
       long startTs) {
-    this.checkStart = () -> forks.checkStart(startTs);
+    this.checkStart =
+        () -> {
+          forks.checkStart(startTs);
+          forks.check(afterTs);
+        };
     this.store = store;
     this.lastApplied = lastApplied;
     this.range = range;
