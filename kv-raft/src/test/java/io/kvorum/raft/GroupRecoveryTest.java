@@ -16,12 +16,15 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -128,6 +131,40 @@ class GroupRecoveryTest {
       KvGroup joined = back.groups().join("b");
       await().atMost(PATIENCE).until(() -> joined.ready().isYes());
       assertThat(joined.kv().get(IN_B)).isEqualTo(bytes("after"));
+    }
+  }
+
+  /** The restored log is shorter than the one that n1 has kept. */
+  @Test
+  void aBackupOnAnotherNodeFollowsARestoredGroup() throws IOException {
+    try (ThreeNodes nodes = new ThreeNodes(folder)) {
+      KvGroups groups = nodes.start(1, 3).groups();
+      KvNode n2 = nodes.start(2, 3);
+      KvNode n3 = nodes.start(3, 3);
+      String unusedLeader = n2.groups().add("b", "n2=" + nodes.address(2)).awaitLeader(PATIENCE);
+      unusedLeader = groups.add("a", nodes.members(1)).awaitLeader(PATIENCE);
+      groups.route(ROUTES);
+      ReplicatedKv kv = groups.sharded();
+      Path older = folder.resolve("older");
+      Path newer = folder.resolve("newer");
+      kv.put(IN_B, bytes("kept"));
+      Instant unusedMoment = groups.backup(older);
+      for (int i = 0; i < 40; i++) {
+        kv.put(IN_B, bytes("lost"));
+      }
+      try (GroupsBackup kept = groups.keepBackups(newer, Duration.ofDays(1))) {
+        await().atMost(PATIENCE).until(() -> kept.reached().isPresent());
+        n2.close();
+
+        n3.groups().restore("b", older);
+
+        assertThat(kv.get(IN_B)).isEqualTo(bytes("kept"));
+      } // notes a last moment only if b is kept again by now
+      assertThat(BackupFolder.verify(newer).problems()).isEmpty();
+
+      unusedMoment = groups.backup(newer);
+
+      assertThat(BackupFolder.verify(newer).problems()).isEmpty();
     }
   }
 

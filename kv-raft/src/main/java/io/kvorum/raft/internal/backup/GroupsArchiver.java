@@ -283,9 +283,11 @@ public final class GroupsArchiver extends GroupsBackup {
     }
   }
 
+  /* Terms come first: a group that was recovered or restored goes back in its indexes. */
   private void await(String name, LogPosition position, Cancellation cancel) {
     LogArchiver group = Objects.requireNonNull(kept.get(name));
-    while (group.reached().index() < Math.max(0, position.index())) {
+    while (group.reached().equals(LogPosition.NONE)
+        || Positions.ORDER.compare(group.reached(), position) < 0) {
       pause(group.commitsFailure(), group.isClosed() || cancel.isCancelled());
     }
   }

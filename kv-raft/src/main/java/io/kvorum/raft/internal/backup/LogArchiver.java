@@ -177,8 +177,9 @@ public final class LogArchiver extends ContinuousBackup {
       }
     }
     checkInPlace(current);
+    HistoryName history = HistoryName.of(source.lineage()); // a remote log finds a fork by this
     if (current.last().index() == applied.position().index()) {
-      current.commit(applied.timestamp(), HistoryName.of(source.lineage()));
+      current.commit(applied.timestamp(), history);
     }
     Commit end = current.run().end();
     whenKept.accept(isCurrent ? now : CommitTimes.time(end.timestamp()));

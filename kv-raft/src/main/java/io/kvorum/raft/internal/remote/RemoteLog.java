@@ -127,6 +127,10 @@ final class RemoteLog implements LogSource, Archivable {
 
   @Override
   public boolean holds(LogPosition position) {
+    LogPosition applied = applied().position();
+    if (applied.term() > position.term() && applied.index() < position.index()) {
+      return false; // the member is not behind: its log has forked before that entry
+    }
     LogReplay.Entry entry = entry(position.index());
     return entry != null && entry.position().equals(position);
   }
