@@ -7,16 +7,19 @@ import java.io.InputStream;
 /** A checkpoint of a replica elsewhere. */
 final class RemoteCopy implements CheckpointExport.Source {
 
+  /** A file of a few bytes that each checkpoint has. */
+  private static final String SMALL_FILE = "store/CURRENT";
+
   private final RemoteReplica replica;
   private final long number;
   private final byte[] manifest;
-  private final Runnable eachPart;
+  private final Runnable release;
 
-  RemoteCopy(RemoteReplica replica, long number, byte[] manifest, Runnable eachPart) {
+  RemoteCopy(RemoteReplica replica, long number, byte[] manifest) {
     this.replica = replica;
     this.number = number;
     this.manifest = manifest;
-    this.eachPart = eachPart;
+    this.release = replica.keepOpen(number, () -> RemoteReplica.part(number, SMALL_FILE, 0));
   }
 
   @Override
@@ -27,15 +30,11 @@ final class RemoteCopy implements CheckpointExport.Source {
   @Override
   public InputStream open(String path) {
     return new PagedStream(
-        offset -> {
-          eachPart.run();
-          return replica.part(number, path, offset);
-        },
-        () -> {});
+        offset -> replica.ask(RemoteReplica.part(number, path, offset)).getContent(), () -> {});
   }
 
   @Override
   public void close() {
-    replica.done(number);
+    release.run();
   }
 }

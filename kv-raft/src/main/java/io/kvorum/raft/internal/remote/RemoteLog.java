@@ -35,9 +35,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RemoteLog implements LogSource, Archivable {
 
-  /** A member closes a hold that is not used for a minute. */
-  private static final Duration SIGN_OF_LIFE = Duration.ofSeconds(10);
-
   private static final long NO_ENTRIES = -1;
 
   private final String node;
@@ -162,16 +159,15 @@ final class RemoteLog implements LogSource, Archivable {
 
   @Override
   public CheckpointExport.Source open() {
-    return copy(withNewCheckpoint(), () -> {});
+    return copy(withNewCheckpoint());
   }
 
   @Override
   public CheckpointExport.Source open(Consumer<Hold> behind) {
     RemoteReplica replica = withNewCheckpoint();
-    RemoteHold hold =
-        new RemoteHold(replica, ask(replica, ArchiveProto.newBuilder().setHold(true)).getHandle());
-    behind.accept(hold);
-    return copy(replica, hold::keepOpen);
+    behind.accept(
+        new RemoteHold(replica, ask(replica, ArchiveProto.newBuilder().setHold(true)).getHandle()));
+    return copy(replica);
   }
 
   private RemoteReplica withNewCheckpoint() {
@@ -187,9 +183,9 @@ final class RemoteLog implements LogSource, Archivable {
     return replica;
   }
 
-  private CheckpointExport.Source copy(RemoteReplica replica, Runnable eachPart) {
+  private CheckpointExport.Source copy(RemoteReplica replica) {
     ResultProto copy = ask(replica, ArchiveProto.newBuilder().setCopy(true));
-    return new RemoteCopy(replica, copy.getHandle(), copy.getContent().toByteArray(), eachPart);
+    return new RemoteCopy(replica, copy.getHandle(), copy.getContent().toByteArray());
   }
 
   /* Its caller begins anew, and compares the history with that of its folder. */
@@ -205,30 +201,28 @@ final class RemoteLog implements LogSource, Archivable {
   private final class RemoteHold implements Hold {
     private final RemoteReplica replica;
     private final long handle;
-    private Deadline next = Deadline.after(SIGN_OF_LIFE);
+    private final Runnable release;
+    private volatile long reached = NO_ENTRIES;
 
     RemoteHold(RemoteReplica replica, long handle) {
       this.replica = replica;
       this.handle = handle;
+      this.release = replica.keepOpen(handle, () -> CallProto.newBuilder().setArchive(step()));
     }
 
     @Override
     public void reached(long index) {
-      ResultProto unused =
-          ask(replica, ArchiveProto.newBuilder().setReached(Protos.pair(handle, index)));
+      reached = index;
+      ResultProto unused = ask(replica, step());
     }
 
-    /* While the checkpoint is copied. */
-    void keepOpen() {
-      if (next.hasPassed()) {
-        reached(NO_ENTRIES);
-        next = next.anew();
-      }
+    private ArchiveProto.Builder step() {
+      return ArchiveProto.newBuilder().setReached(Protos.pair(handle, reached));
     }
 
     @Override
     public void close() {
-      replica.done(handle);
+      release.run();
     }
   }
 }

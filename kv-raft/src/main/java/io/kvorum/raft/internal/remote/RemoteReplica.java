@@ -13,9 +13,11 @@ import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.FileProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +25,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /**
  * The calls that are about one running replica, not about its group: its status, a copy of its
@@ -35,8 +40,12 @@ public final class RemoteReplica {
   /** A checkpoint has two minutes to begin. */
   public static final Duration TIMEOUT = Duration.ofMinutes(3);
 
+  /** A replica closes a handle that is not used for three times as long. */
+  private static final long KEEP_SECONDS = 20;
+
   private final String member;
-  private final PeerLinks links;
+  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
+  private final Ticker ticker;
 
   /**
    * Connects with the first call.
@@ -45,8 +54,16 @@ public final class RemoteReplica {
    * @param links to its group
    */
   public RemoteReplica(String member, PeerLinks links) {
+    this(member, links::ask, Ticker.SYSTEM);
+  }
+
+  RemoteReplica(
+      String member,
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
+      Ticker ticker) {
     this.member = member;
     this.links = links;
+    this.ticker = ticker;
   }
 
   /** What the replica tells of itself, by name. */
@@ -76,7 +93,7 @@ public final class RemoteReplica {
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
     CallProto write = CallProto.newBuilder().setWrite(Commands.write(mutations)).build();
     return CallEffect.CHANGES
-        .result(member, links.ask(member, new PeerRequest.Call(write)))
+        .result(member, links.apply(member, new PeerRequest.Call(write)))
         .thenApply(
             done ->
                 new Commit(
@@ -88,7 +105,7 @@ public final class RemoteReplica {
   /** A new checkpoint of the replica. */
   public CheckpointExport.Source checkpoint() {
     ResultProto copy = ask(CallProto.newBuilder().setCheckpoint(true));
-    return new RemoteCopy(this, copy.getHandle(), copy.getContent().toByteArray(), () -> {});
+    return new RemoteCopy(this, copy.getHandle(), copy.getContent().toByteArray());
   }
 
   /**
@@ -116,15 +133,38 @@ public final class RemoteReplica {
     return moved;
   }
 
-  ByteString part(long handle, String path, long offset) {
-    return ask(CallProto.newBuilder()
-            .setFile(FileProto.newBuilder().setHandle(handle).setPath(path).setOffset(offset)))
-        .getContent();
+  static CallProto.Builder part(long handle, String path, long offset) {
+    return CallProto.newBuilder()
+        .setFile(FileProto.newBuilder().setHandle(handle).setPath(path).setOffset(offset));
   }
 
-  /* The replica closes it by itself if it does not hear this. */
-  void done(long handle) {
-    CompletableFuture<ResultProto> unused = send(CallProto.newBuilder().setClose(handle));
+  /**
+   * Uses a handle from time to time, because a backup may read its own folder for minutes.
+   *
+   * @return closes the handle; the replica does so by itself if it does not hear that
+   */
+  Runnable keepOpen(long handle, Supplier<CallProto.Builder> use) {
+    AtomicBoolean isOpen = new AtomicBoolean(true);
+    useLater(use, isOpen);
+    return () -> {
+      isOpen.set(false);
+      CompletableFuture<ResultProto> unused = send(CallProto.newBuilder().setClose(handle));
+    };
+  }
+
+  /* If a use fails, the next step of the backup finds out. */
+  private void useLater(Supplier<CallProto.Builder> use, AtomicBoolean isOpen) {
+    CompletableFuture<Void> unused =
+        ticker
+            .completeOnTimeout(
+                new CompletableFuture<Boolean>(), true, KEEP_SECONDS, TimeUnit.SECONDS)
+            .thenRun(
+                () -> {
+                  if (isOpen.get()) {
+                    useLater(use, isOpen);
+                    CompletableFuture<ResultProto> unusedAnswer = send(use.get());
+                  }
+                });
   }
 
   /** Makes a call that changes nothing, and waits for its result. */
@@ -133,6 +173,6 @@ public final class RemoteReplica {
   }
 
   private CompletableFuture<ResultProto> send(CallProto.Builder call) {
-    return CallEffect.READS.result(member, links.ask(member, new PeerRequest.Call(call.build())));
+    return CallEffect.READS.result(member, links.apply(member, new PeerRequest.Call(call.build())));
   }
 }
