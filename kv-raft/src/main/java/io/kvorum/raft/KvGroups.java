@@ -15,6 +15,7 @@ import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
@@ -610,7 +611,8 @@ public final class KvGroups {
               alone(new GroupFolder(name, scratch.path())),
               host.blobs().store(),
               source,
-              store -> sharding.forks().checkRanges(name, store));
+              sharding.forks().forkedAt(name),
+              store -> checkRestored(name, store));
       if (lookAgain.hasPassed()) { // its members may have come back meanwhile
         checkLost(name);
       }
@@ -624,6 +626,17 @@ public final class KvGroups {
       return last;
     } finally {
       DurableFiles.deleteTree(scratch.path());
+    }
+  }
+
+  private void checkRestored(String name, StoreReader restored) {
+    sharding.forks().checkRanges(name, restored);
+    synchronized (changes) { // or the replica could close meanwhile
+      first.state().serving().check();
+      KvGroup old = groups.get(name);
+      if (old != null && !isNamesake(old)) {
+        GroupForks.checkOrigin(name, Lineage.of(restored), lineage(old));
+      }
     }
   }
 

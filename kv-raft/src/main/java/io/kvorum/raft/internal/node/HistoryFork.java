@@ -55,7 +55,7 @@ public final class HistoryFork {
     List<Request> ends = new ArrayList<>();
     StateReads.prepared(store).forEach(id -> ends.add(new Request.Abort(id)));
     StateReads.unsettled(store, Integer.MAX_VALUE).forEach(id -> ends.add(new Request.Settled(id)));
-    fork(store, momentTs, ends);
+    fork(store, momentTs, 0, ends);
     beginLog(store, root, cluster);
   }
 
@@ -65,7 +65,13 @@ public final class HistoryFork {
    */
   public static void beginInCluster(CheckpointableStore store, Path root, String cluster)
       throws IOException {
-    fork(store, store.lastCommitTs(), List.of());
+    beginInCluster(store, root, cluster, 0);
+  }
+
+  /** The same above the beginning of an earlier fork, which may lie ahead of this host's clock. */
+  static void beginInCluster(CheckpointableStore store, Path root, String cluster, long forkedAt)
+      throws IOException {
+    fork(store, store.lastCommitTs(), forkedAt, List.of());
     beginLog(store, root, cluster);
   }
 
@@ -77,9 +83,11 @@ public final class HistoryFork {
         prepared.stream().map(id -> List.<Request>of(new Request.Commit(id))).toList());
   }
 
-  private static void fork(CheckpointableStore store, long momentTs, List<Request> ends) {
+  private static void fork(
+      CheckpointableStore store, long momentTs, long afterTs, List<Request> ends) {
     long now = Ticker.SYSTEM.epochMillis();
-    Request fork = new Request.BeginHistory(UUID.randomUUID(), LogTime.ofMillis(now));
+    Request fork =
+        new Request.BeginHistory(UUID.randomUUID(), Math.max(LogTime.ofMillis(now), afterTs + 1));
     List<List<Request>> entries = new ArrayList<>();
     entries.add(
         momentTs > store.lastCommitTs()

@@ -68,11 +68,16 @@ public final class RestoredDirectory {
    *
    * @param ofGroup name this node alone
    * @param parts of the node
+   * @param forkedAt when the newest history of the group began; the new one begins later
    * @param check sees the store first, and may refuse it
    * @return the last commit that was restored
    */
   public static Commit fillInCluster(
-      NodeSettings ofGroup, LocalBlobs parts, Path source, Consumer<CheckpointableStore> check)
+      NodeSettings ofGroup,
+      LocalBlobs parts,
+      Path source,
+      long forkedAt,
+      Consumer<CheckpointableStore> check)
       throws IOException {
     Path root = ofGroup.dataDir();
     DurableFiles.create(root);
@@ -81,7 +86,7 @@ public final class RestoredDirectory {
       lock.mark();
       Commit last = Restore.fill(store, parts, source, MvccStore.LATEST, root.resolve(SCRATCH));
       check.accept(store);
-      HistoryFork.beginInCluster(store, root, ofGroup.cluster());
+      HistoryFork.beginInCluster(store, root, ofGroup.cluster(), forkedAt);
       ReplicaIdentity.write(root, ofGroup);
       return last;
     }

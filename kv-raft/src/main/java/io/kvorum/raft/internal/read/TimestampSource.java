@@ -3,7 +3,9 @@ package io.kvorum.raft.internal.read;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,6 +18,12 @@ public interface TimestampSource {
    * be held up.
    */
   CompletableFuture<Long> find(ReadOptions options, Deadline deadline);
+
+  /** Waits for a linearizable timestamp: all that was committed before can be read then. */
+  default long awaitNewest(Deadline deadline) {
+    return Waiting.until(
+        deadline, find(ReadOptions.linearizable(), deadline), UnavailableException::new);
+  }
 
   /** The timestamp for a read of these keys alone. */
   default CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.KvException;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Blob;
@@ -19,7 +18,6 @@ import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -62,10 +60,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
 
   @Override
   public long catchUp(Deadline deadline) {
-    return Waiting.until(
-        deadline,
-        readTimestamps.find(ReadOptions.linearizable(), deadline),
-        UnavailableException::new);
+    return readTimestamps.awaitNewest(deadline);
   }
 
   @Override

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.KvException;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.LogDigests;
 import io.kvorum.fsm.interpret.FeatureLevel;
@@ -525,11 +524,7 @@ public final class Replica {
     while (true) {
       state.serving().check();
       // What a linearizable read needs is just that; who leads may be known a little later.
-      long unused =
-          Waiting.until(
-              deadline,
-              readTimestamps.find(ReadOptions.linearizable(), deadline),
-              UnavailableException::new);
+      long unused = readTimestamps.awaitNewest(deadline);
       caughtUp.confirm();
       Optional<String> leader = leader();
       if (leader.isPresent()) {

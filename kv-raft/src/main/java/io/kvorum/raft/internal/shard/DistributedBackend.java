@@ -128,10 +128,7 @@ final class DistributedBackend
 
   /* No lock is looked at: the keys are not known yet. */
   private static long newest(Shard shard, Deadline deadline) {
-    return Waiting.until(
-        deadline,
-        shard.access().timestamps().find(ReadOptions.linearizable(), deadline),
-        UnavailableException::new);
+    return shard.access().timestamps().awaitNewest(deadline);
   }
 
   @Override

@@ -34,9 +34,14 @@ public final class GroupForks {
     this.timeout = timeout;
   }
 
+  /** When the newest fork of a group began; 0: it has none. Asks no other node. */
+  public long forkedAt(String group) {
+    return catalog.known().map(table -> table.notes().forkedAt(group)).orElse(0L);
+  }
+
   /** Whether a replica is of an earlier history than its group. Asks no other node. */
   public boolean isOutdated(String group, Lineage replica) {
-    long forkedAt = catalog.known().map(table -> table.notes().forkedAt(group)).orElse(0L);
+    long forkedAt = forkedAt(group);
     return !replica.histories().isEmpty()
         && replica.histories().stream().allMatch(history -> history.beginTs() < forkedAt);
   }
@@ -85,7 +90,8 @@ public final class GroupForks {
       for (KeyRange keys : settled) {
         boolean fits =
             part.group().equals(group)
-                ? held.isNewest(keys)
+                ? table.since(keys) <= restored.lastCommitTs() // else they were away meanwhile
+                    && held.isNewest(keys)
                     && held.within(keys).stream()
                         .allMatch(own -> own.state() == Holdings.State.HELD)
                 : held.within(keys).stream().noneMatch(own -> held.isNewest(own.range()));
@@ -93,6 +99,20 @@ public final class GroupForks {
           throw otherRanges(group, "keys of " + keys + " have moved since");
         }
       }
+    }
+  }
+
+  /**
+   * Checks a restored store against a replica of the lost group.
+   *
+   * @throws InvalidArgumentException if the two were not founded as one group
+   */
+  public static void checkOrigin(String group, Lineage restored, Lineage replica) {
+    if (!restored.histories().isEmpty()
+        && !replica.histories().isEmpty()
+        && !restored.histories().get(0).id().equals(replica.histories().get(0).id())) {
+      throw new InvalidArgumentException(
+          "the backup is not one of group " + group + " of this store; nothing was changed");
     }
   }
 

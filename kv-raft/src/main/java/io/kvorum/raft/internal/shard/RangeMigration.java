@@ -191,10 +191,7 @@ final class RangeMigration {
 
   /* What was committed before can be read here afterwards. */
   static long settle(Shard shard, Deadline deadline) {
-    return Waiting.until(
-        deadline,
-        shard.access().timestamps().find(ReadOptions.linearizable(), deadline),
-        UnavailableException::new);
+    return shard.access().timestamps().awaitNewest(deadline);
   }
 
   private long step(Shard shard, Step step, long after) {

@@ -5,7 +5,6 @@ import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccStore;
-import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
@@ -55,11 +54,12 @@ public final class Sharding {
   private final FirstGroupRoutes firstRoutes;
   private final RangeTasks tasks;
   private final MigrationScheduler migrations;
-  private final AtomicBoolean looking = new AtomicBoolean();
+
   private final Scheduler scheduler;
   private final CallThreads threads;
   private final Duration timeout;
   private volatile Runnable hosting = () -> {};
+  private volatile boolean closed;
 
   /**
    * @param first this node's replica of its first group, which holds the catalog
@@ -111,7 +111,8 @@ public final class Sharding {
 
   /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
   public void start() {
-    scheduler.every(TransactionRecovery.EVERY.toNanos(), () -> threads.users().execute(this::look));
+    repeat(this::sweep); // apart: a look waits for each group that is lost
+    repeat(this::look);
     first.state().watchRoutes(() -> threads.users().execute(this::follow));
   }
 
@@ -123,24 +124,43 @@ public final class Sharding {
     }
   }
 
-  /* It may wait for other nodes; the next look then comes later. */
+  /* The task may wait for other nodes; its next turn then comes later. */
+  private void repeat(Runnable task) {
+    AtomicBoolean running = new AtomicBoolean();
+    Runnable turn =
+        () -> {
+          if (running.compareAndSet(false, true)) {
+            try {
+              task.run();
+            } catch (IllegalStateException e) {
+              if (!closed) { // else the stores have closed under it
+                throw e;
+              }
+            } finally {
+              running.set(false);
+            }
+          }
+        };
+    scheduler.every(TransactionRecovery.EVERY.toNanos(), () -> threads.users().execute(turn));
+  }
+
+  private void sweep() {
+    if (catalog.knownVersion() != 0) {
+      shards.sweep();
+    }
+  }
+
   private void look() {
-    if (looking.compareAndSet(false, true)) {
-      try {
-        firstRoutes.look();
-        if (catalog.load().isPresent()) {
-          hosting.run();
-          shards.sweep();
-          migrations.look();
-        }
-      } finally {
-        looking.set(false);
-      }
+    firstRoutes.look();
+    if (catalog.load().isPresent()) {
+      hosting.run();
+      migrations.look();
     }
   }
 
   /** Ends the thread that moves ranges; another node goes on with them. */
   public void close() {
+    closed = true;
     first.state().watchRoutes(() -> {});
     migrations.close();
     shards.close();
@@ -171,11 +191,7 @@ public final class Sharding {
   public boolean isAnswered(String group) {
     Deadline deadline = Deadline.after(ANSWER);
     try {
-      long unused =
-          Waiting.until(
-              deadline,
-              shards.get(group).access().timestamps().find(ReadOptions.linearizable(), deadline),
-              UnavailableException::new);
+      long unused = shards.get(group).access().timestamps().awaitNewest(deadline);
       return true;
     } catch (UnavailableException e) {
       return false;
@@ -233,7 +249,7 @@ public final class Sharding {
     Reply unused =
         Waiting.until(
             deadline, first.urgently(new Request.Clock(0), deadline), UnavailableException::new);
-    long ts = find(first.readTimestamps(), deadline);
+    long ts = first.readTimestamps().awaitNewest(deadline);
     if (shards.get(FIRST).held().stamp() != 0 && catalog.load().isEmpty()) {
       throw new InvalidArgumentException(
           "the first group was restored from one group of a sharded store, and cannot get routes");
@@ -284,19 +300,14 @@ public final class Sharding {
   public Moment moment(Deadline deadline) {
     while (true) {
       RouteTable before = catalog.requireNewest(deadline);
-      long firstTs = find(first.readTimestamps(), deadline);
-      long ts = find(shards.globalTimestamps(), deadline);
+      long firstTs = first.readTimestamps().awaitNewest(deadline);
+      long ts = shards.globalTimestamps().awaitNewest(deadline);
       if (catalog.requireNewest(deadline).version() == before.version()) {
         return new Moment(
             ts, before.hasFirst() ? ts : firstTs, new TreeSet<>(before.furtherGroups()));
       }
       Waiting.pause(MOVING_NANOS, "while keys were moved");
     }
-  }
-
-  private static long find(TimestampSource timestamps, Deadline deadline) {
-    return Waiting.until(
-        deadline, timestamps.find(ReadOptions.linearizable(), deadline), UnavailableException::new);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#underWay}. */
