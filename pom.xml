@@ -301,6 +301,8 @@
           <!-- Many tests wait for a disk, an election or another process: several JVMs take their classes
                from one queue. -->
           <forkCount>${kvorum.testJvms}</forkCount>
+          <!-- The default is the order of the file system, in which the longest class may come last. -->
+          <runOrder>alphabetical</runOrder>
           <argLine>${kvorum.testJvm} ${surefire.extraArgs}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Not copied as resources: they would replace a module's own lists of services. -->
