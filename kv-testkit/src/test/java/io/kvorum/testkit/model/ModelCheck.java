@@ -19,7 +19,9 @@ import java.util.regex.Pattern;
  */
 record ModelCheck(String found, boolean deeper, String output) {
 
-  private static final Duration LIMIT = Duration.ofMinutes(4);
+  /** The largest model takes over a minute beside other tests, and a slow machine much longer. */
+  private static final Duration LIMIT = Duration.ofMinutes(15);
+
   private static final boolean DEEPER = Integer.getInteger("kvorum.effort", 1) > 1;
 
   /** The exit statuses of TLC that are verdicts. */

@@ -12,7 +12,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -75,7 +74,7 @@ final class ModelsTest {
   @ParameterizedTest
   @MethodSource("configurations")
   void findsWhatItsFirstLineSays(String name) throws Exception {
-    verify(name, CHECKS.get(name).get(5, TimeUnit.MINUTES));
+    verify(name, CHECKS.get(name).get()); // each check has its own limit
   }
 
   @ParameterizedTest
