@@ -40,12 +40,15 @@ class PlacementMetricsTest {
       assertThat(gauge("kvorum.placement.copies")).isZero();
       assertThat(steps("add")).isZero();
 
-      until(
-          () -> {
-            assertThatThrownBy(() -> first.cluster().drain("n1", Duration.ofSeconds(1)))
-                .isInstanceOf(UnavailableException.class);
-            return gauge("kvorum.cluster.nodes.drained") == 1;
-          });
+      // A timeout can also end the call before the drain is stored, or while it is.
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> first.cluster().drain("n1", Duration.ofSeconds(1)))
+                      .isInstanceOf(UnavailableException.class)
+                      .hasMessageContaining("n1 still votes"));
+      until(() -> gauge("kvorum.cluster.nodes.drained") == 1);
       until(
           () ->
               first

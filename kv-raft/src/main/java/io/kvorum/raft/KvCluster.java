@@ -27,7 +27,9 @@ import java.util.function.UnaryOperator;
  * The state of the whole cluster, and the controls of the loop that places its replicas. Any node
  * will do for each call. All calls but {@link #status}, {@link #lastStatus} and {@link #steps} need
  * {@link KvNode.Builder#replicas}, and throw InvalidArgumentException without it. Their effect is
- * stored in the first group; they throw UnavailableException if that group does not answer.
+ * stored in the first group; they throw UnavailableException if that group does not answer, and
+ * OutcomeUnknownException if the timeout passes while it stores the change. Each call may be
+ * repeated.
  *
  * <pre>{@code
  * KvCluster cluster = node.cluster();

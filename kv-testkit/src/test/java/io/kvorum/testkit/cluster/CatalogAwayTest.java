@@ -17,6 +17,7 @@ import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -39,7 +40,7 @@ class CatalogAwayTest {
 
   @Test
   void nodesAndClientsGoOn() {
-    try (LocalCluster cluster = LocalCluster.start(dir, 2, node -> node.requestTimeout(PATIENCE))) {
+    try (LocalCluster cluster = LocalCluster.start(dir, 2, StableLeader::patient)) {
       cluster.awaitLeader();
       KvNode node = cluster.node("n1");
       for (String group : List.of("a", "b")) {

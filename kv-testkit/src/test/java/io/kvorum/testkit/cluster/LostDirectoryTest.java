@@ -11,6 +11,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.StableLeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,10 +79,15 @@ class LostDirectoryTest {
     }
   }
 
+  /** A replica that starts waits one election timeout for the peer that knows its later start. */
+  private LocalCluster startPatiently() {
+    return LocalCluster.start(folder, 3, StableLeader::manyGroups);
+  }
+
   @Test
   void anOlderCopyOfADirectoryDoesNotVoteWhenSomebodyKnowsBetter() throws IOException {
     Path copy = folder.resolve("copy");
-    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+    try (LocalCluster cluster = startPatiently()) {
       cluster.awaitKv().put(key(0), key(0));
       cluster.awaitConverged();
       cluster.stop("n2");
@@ -105,7 +111,7 @@ class LostDirectoryTest {
   void aFurtherGroupOfAnOlderCopyDoesNotVoteWhenOnlyTheFirstIsKnownBetter() throws IOException {
     Duration patience = Duration.ofSeconds(30);
     Path copy = folder.resolve("copy");
-    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
+    try (LocalCluster cluster = startPatiently()) {
       cluster.awaitKv().put(key(0), key(0));
       cluster.running().forEach(node -> node.groups().add("a", cluster.group()));
       await()

@@ -17,6 +17,7 @@ import io.kvorum.testkit.StableLeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -34,6 +35,7 @@ final class MovesAtTheSourceTest {
   private static final KeyRange OF_A = KeyRange.prefix(bytes("a"));
   private static final KeyRange OF_C = KeyRange.prefix(bytes("c"));
 
+  private final Set<Thread> ofEarlierTests = Thread.getAllStackTraces().keySet();
   private final CompletableFuture<List<String>> movers = new CompletableFuture<>();
   private final CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
 
@@ -91,8 +93,9 @@ final class MovesAtTheSourceTest {
     return request;
   }
 
-  private static List<String> threadsThatMove() {
+  private List<String> threadsThatMove() {
     return Thread.getAllStackTraces().entrySet().stream()
+        .filter(thread -> !ofEarlierTests.contains(thread.getKey()))
         .filter(
             thread ->
                 Stream.of(thread.getValue())

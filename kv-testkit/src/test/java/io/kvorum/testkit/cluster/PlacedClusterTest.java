@@ -184,8 +184,9 @@ final class PlacedClusterTest {
     node(0).cluster().createGroup("beside-the-first", PATIENCE);
     node(0).cluster().createGroup("a", PATIENCE);
     node(0).groups().route(Routes.all("a"));
-    until(() -> votersOfA().equals(List.of("kv-1")) || votersOfA().equals(List.of("kv-2")));
-    int lost = votersOfA().contains("kv-1") ? 1 : 2;
+    List<List<String>> elsewhere = List.of(List.of("kv-1"), List.of("kv-2"));
+    int lost =
+        1 + elsewhere.indexOf(await().atMost(PATIENCE).until(this::votersOfA, elsewhere::contains));
     int other = 3 - lost;
     var unused = node(0).groups().sharded().put(bytes("kept"), bytes("x"));
     var unusedMoment = node(0).groups().backup(folder.resolve("backups"));
