@@ -4,6 +4,7 @@ package io.kvorum.bench;
 import io.kvorum.bench.apply.ApplyCommand;
 import io.kvorum.bench.backup.BackupCommand;
 import io.kvorum.bench.compare.CompareCommand;
+import io.kvorum.bench.compare.PageCommand;
 import io.kvorum.bench.contention.ContentionCommand;
 import io.kvorum.bench.failover.FailoverCommand;
 import io.kvorum.bench.fsm.FsmCommand;
@@ -42,6 +43,7 @@ import picocli.CommandLine.Spec;
       LoadCommand.class,
       MetricsCommand.class,
       MirrorCommand.class,
+      PageCommand.class,
       StoreCommand.class,
       TlsCommand.class
     })

@@ -7,6 +7,7 @@ import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
+import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
@@ -117,6 +118,9 @@ public final class CompareCommand implements Callable<Integer> {
 
   private final int electionFactor;
 
+  /** In place of those of the options; empty for none. */
+  private List<LoadCase> fixedCases = List.of();
+
   /** The command. */
   public CompareCommand() {
     this(1);
@@ -125,6 +129,13 @@ public final class CompareCommand implements Callable<Integer> {
   /** For a test in which no request may fail: see {@link Place}. */
   CompareCommand(int electionFactor) {
     this.electionFactor = electionFactor;
+  }
+
+  /** With cases that no options can name, such as a closed loop beside fixed rates. */
+  static CompareCommand of(List<LoadCase> cases) {
+    CompareCommand command = new CompareCommand();
+    command.fixedCases = List.copyOf(cases);
+    return command;
   }
 
   @Override
@@ -170,6 +181,10 @@ public final class CompareCommand implements Callable<Integer> {
     return millis;
   }
 
+  private List<LoadCase> cases() {
+    return fixedCases.isEmpty() ? options.cases() : fixedCases;
+  }
+
   private CompareReport measure(DelayProgram program, Path folder, Path results)
       throws IOException, InterruptedException {
     Machine machine = Machine.here(FsyncProbe.medianMicros(folder));
@@ -183,7 +198,7 @@ public final class CompareCommand implements Callable<Integer> {
         throw new BenchmarkFailedException("no system could be started", null);
       }
       BlockDevice device = BlockDevice.of(folder);
-      CompareRun run = new CompareRun(systems, options.cases(), device, notes, err());
+      CompareRun run = new CompareRun(systems, cases(), device, notes, err());
       if (options.warmup() > 0) {
         run.warmUp(options.warmup());
       }
@@ -198,7 +213,7 @@ public final class CompareCommand implements Callable<Integer> {
           HEAP,
           delays(),
           spread,
-          options.cases(),
+          cases(),
           device.source(),
           run.results(),
           notes);

@@ -42,7 +42,8 @@ record LineChart(String title, String unit, List<String> steps, List<Series> ser
     line(
         svg,
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" width=\"%d\" height=\"%d\""
-            + " role=\"img\">",
+            + " role=\"img\" font-family=\"sans-serif\" font-size=\"12\""
+            + " style=\"background: white\">",
         WIDTH,
         HEIGHT,
         WIDTH,

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 final class PeerClassPath {
 
   /** The source tree, told by the kv script. */
-  private static final String ROOT_PROPERTY = "kv.root";
+  static final String ROOT_PROPERTY = "kv.root";
 
   private PeerClassPath() {}
 

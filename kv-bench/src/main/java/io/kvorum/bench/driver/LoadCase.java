@@ -10,9 +10,17 @@ package io.kvorum.bench.driver;
  */
 public record LoadCase(Workload workload, int inFlight, int perSecond) {
 
+  /** What may be under way in an open loop. */
+  private static final int OPEN_IN_FLIGHT = 1_024;
+
   /** A closed loop. */
   public static LoadCase closed(Workload workload, int inFlight) {
     return new LoadCase(workload, inFlight, 0);
+  }
+
+  /** An open loop. */
+  public static LoadCase atRate(Workload workload, int perSecond) {
+    return new LoadCase(workload, OPEN_IN_FLIGHT, perSecond);
   }
 
   /** Whether requests are due at a rate. */

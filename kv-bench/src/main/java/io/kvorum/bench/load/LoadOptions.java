@@ -26,9 +26,6 @@ public final class LoadOptions {
   private static final double MAX_SECONDS = 3_600;
   private static final int MAX_THREADS = 64;
 
-  /** What may be under way in an open loop. */
-  private static final int OPEN_IN_FLIGHT = 1_024;
-
   @Option(
       names = "--workloads",
       split = ",",
@@ -131,7 +128,7 @@ public final class LoadOptions {
       Stream<LoadCase> loads =
           rates.isEmpty()
               ? inFlight.stream().distinct().map(n -> LoadCase.closed(workload, n))
-              : rates.stream().distinct().map(r -> new LoadCase(workload, OPEN_IN_FLIGHT, r));
+              : rates.stream().distinct().map(r -> LoadCase.atRate(workload, r));
       loads.forEach(cases::add);
     }
     return cases;

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.compare;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.bench.driver.LoadFailedException;
+import io.kvorum.bench.jmh.BenchmarkFailedException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code kv bench page}: measures each {@link PagePart}, and writes the {@link Page}. */
+@Command(
+    name = "page",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Measures all figures of docs/benchmarks.md, and writes them into that page and the README."
+          + " Takes about 25 minutes; needs git, etcd on the PATH, and what compare --standard"
+          + " needs. Each part keeps its results in a folder, so that one can be repeated."
+    })
+public final class PageCommand implements Callable<Integer> {
+
+  private static final int GIT_SECONDS = 60;
+
+  @Option(
+      names = "--parts",
+      split = ",",
+      paramLabel = "NAME",
+      description =
+          "Measure only these, of: ${COMPLETION-CANDIDATES}. The others keep their saved results.")
+  private List<PagePart> parts = List.of();
+
+  @Option(names = "--saved", description = "Measure nothing: write the pages from saved results.")
+  private boolean saved;
+
+  @Option(
+      names = "--trial",
+      description =
+          "Try the command with very short runs. The pages are written beside the results, and the"
+              + " source tree stays as it is.")
+  private boolean trial;
+
+  @Option(
+      names = "--out",
+      paramLabel = "DIR",
+      description =
+          "Folder for the results, on the disk that is measured. Default: bench-out/page here, or"
+              + " bench-out/page-trial.")
+  private @Nullable Path out;
+
+  @Spec private @Nullable CommandSpec spec;
+
+  @Override
+  public Integer call() throws Exception {
+    if (saved && !parts.isEmpty()) {
+      throw new ParameterException(
+          spec().commandLine(), "--saved measures nothing, so it takes no --parts");
+    }
+    String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
+    if (tree == null) {
+      throw new BenchmarkFailedException("run it by the kv script of a source tree", null);
+    }
+    Path root = Path.of(tree);
+    Path results = out != null ? out : Path.of("bench-out", trial ? "page-trial" : "page");
+    try {
+      if (!saved) {
+        measure(parts.isEmpty() ? List.of(PagePart.values()) : parts, root, results);
+      }
+      Page page = Page.read(results);
+      Path target = trial ? results : root;
+      page.write(root, target);
+      PrintWriter stdout = spec().commandLine().getOut();
+      stdout.println("written: " + target + " (README.md, docs/benchmarks.md and its plots)");
+      stdout.flush();
+      if (!page.incomplete().isEmpty()) {
+        throw new BenchmarkFailedException(
+            "figures are missing; " + again(page.incomplete()), null);
+      }
+      return 0;
+    } catch (IOException e) {
+      throw new BenchmarkFailedException("the page could not be made: " + e, e);
+    }
+  }
+
+  /** A part that fails does not keep the later ones from being measured. */
+  private void measure(List<PagePart> wanted, Path root, Path results) throws Exception {
+    wanted.stream().flatMap(part -> part.systems().stream()).forEach(PageCommand::checkAvailable);
+    String commit = commit(root);
+    List<PagePart> failed = new ArrayList<>();
+    for (PagePart part : wanted) {
+      Path folder = Files.createDirectories(results.resolve(part.toString()));
+      Path stamp = folder.resolve(Page.COMMIT_FILE);
+      Files.deleteIfExists(stamp);
+      say("part " + part);
+      try {
+        run(part, folder);
+        Files.writeString(stamp, commit + "\n");
+      } catch (BenchmarkFailedException e) {
+        say("part " + part + " failed: " + e.getMessage());
+        failed.add(part);
+      }
+    }
+    if (!failed.isEmpty()) {
+      throw new BenchmarkFailedException("no page was written; " + again(failed), null);
+    }
+  }
+
+  private static void checkAvailable(PeerSystem system) {
+    try {
+      PeerClassPath.of(system);
+    } catch (LoadFailedException e) {
+      throw new BenchmarkFailedException(system + " cannot run here: " + e.getMessage(), e);
+    }
+  }
+
+  private void run(PagePart part, Path folder) throws Exception {
+    List<String> options = new ArrayList<>(part.options(trial));
+    options.addAll(List.of("--out=" + folder, "--dir=" + folder));
+    Callable<Integer> command = part.command();
+    new CommandLine(command)
+        .setOut(spec().commandLine().getOut())
+        .setErr(spec().commandLine().getErr())
+        .parseArgs(options.toArray(String[]::new));
+    command.call();
+  }
+
+  private static String again(List<PagePart> parts) {
+    return "repeat with --parts " + String.join(",", parts.stream().map(String::valueOf).toList());
+  }
+
+  /** Changed documents do not count: this command changes them. */
+  private static String commit(Path root) throws IOException, InterruptedException {
+    String changed = git(root, "diff", "--shortstat", "HEAD", "--", ".", ":!*.md", ":!docs");
+    return git(root, "rev-parse", "--short", "HEAD") + (changed.isEmpty() ? "" : " with changes");
+  }
+
+  /** For a command that prints no more than a pipe holds. */
+  private static String git(Path root, String... arguments)
+      throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(List.of("git", "-C", root.toString()));
+    command.addAll(List.of(arguments));
+    Process git =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    if (!git.waitFor(GIT_SECONDS, TimeUnit.SECONDS) || git.exitValue() != 0) {
+      git.destroyForcibly();
+      throw new BenchmarkFailedException("git does not tell the commit of " + root, null);
+    }
+    return new String(git.getInputStream().readAllBytes(), UTF_8).strip();
+  }
+
+  private void say(String line) {
+    PrintWriter err = spec().commandLine().getErr();
+    err.println(line);
+    err.flush();
+  }
+
+  private CommandSpec spec() {
+    if (spec == null) {
+      throw new IllegalStateException("not run through picocli");
+    }
+    return spec;
+  }
+}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.compare;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.bench.delay.Delays;
+import io.kvorum.bench.delay.Held;
+import io.kvorum.bench.driver.CaseResult;
+import io.kvorum.bench.driver.Json;
+import io.kvorum.bench.driver.Latency;
+import io.kvorum.bench.driver.LoadCase;
+import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.jmh.BenchmarkFailedException;
+import io.kvorum.bench.peer.Probed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/** Made-up results are written into copies of the real documents. */
+final class PageTest {
+
+  private static final Path ROOT = Path.of("..");
+
+  /** How many times as fast as the first system each one is. */
+  private static final List<Double> SPEEDS = List.of(1.0, 0.5, 2.0, 0.25);
+
+  @TempDir Path results;
+  @TempDir Path tree;
+
+  @BeforeEach
+  void saveResults() throws IOException {
+    save(PagePart.STANDARD, "compare.json", report(PagePart.STANDARD, 4));
+    save(PagePart.LOOPBACK, "compare.json", report(PagePart.LOOPBACK, 4));
+    List<Object> scores = new ArrayList<>();
+    for (String method : List.of("direct", "grouped", "single")) {
+      for (String mode : List.of("SYNC", "NOSYNC", "NOWAL")) {
+        scores.add(
+            Map.of(
+                "benchmark", "a.B." + method,
+                "params", Map.of("mode", mode),
+                "primaryMetric", Map.of("score", 1_000.0 * (scores.size() + 1) * mode.length())));
+      }
+    }
+    save(PagePart.APPLY, "apply.json", scores);
+  }
+
+  @Test
+  void thePageHasTheFiguresWithTheirRatiosAndOrigin() throws IOException {
+    Page page = Page.read(results);
+    page.write(ROOT, tree);
+
+    assertThat(page.incomplete()).isEmpty();
+    assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
+        .contains(
+            "- Commit: abc1234.",
+            "- Versions: kvorum-nowal 1; kvorum 1; rheakv 1; etcd 1; ratis 1.",
+            "| ms since due | kvorum-nowal | kvorum | rheakv | etcd |",
+            "| put, 300 a second, median | 4.0 | 8.0 (2.00) | 2.0 (0.50) | 16.0 (4.00) |",
+            "| put, 4000 a second, 99 % | 10.0 | 20.0 (2.00) | 5.0 (0.50) | 40.0 (4.00) + ! |",
+            "`+`: over 1 % of the calls of a round were never sent. `!`: some calls failed.",
+            "| put, 1 in flight | 8,000 | 4,000 (2.00) | 16,000 (0.50) | 2,000 (4.00) |",
+            "| get, 64 in flight | 8,000 | 4,000 (2.00) | 16,000 (0.50) | - |",
+            "| 256 in flight, leader: bytes allocated | 600 | 1,200 (2.00) | 300 (0.50) | 2,400"
+                + " (4.00) |",
+            "| raft family, single entries | 28,000 | 48,000 | 45,000 |");
+  }
+
+  @Test
+  void theReadmeQuotesLossesToo() throws IOException {
+    Page.read(results).write(ROOT, tree);
+
+    assertThat(tree.resolve("README.md"))
+        .content()
+        .contains(
+            "| put, 1000 a second, median in ms | 4.0 | 8.0 (2.00) | 2.0 (0.50) | 16.0 (4.00) |",
+            "| put, 192 in flight, a second | 8,000 | 4,000 (2.00) | 16,000 (0.50) | 2,000 (4.00) |",
+            "28,000 single entries a second in `sync` and 48,000 in `nosync`: **about 2 times");
+  }
+
+  @Test
+  void thePlotsThatThePageShowsHaveAPointForEachSystemAndRate() throws Exception {
+    Page.read(results).write(ROOT, tree);
+
+    for (String plot : List.of("latency-median.svg", "latency-99.svg")) {
+      assertThat(tree.resolve("docs/benchmarks.md")).content().contains("](" + plot + ")");
+      assertThat(
+              DocumentBuilderFactory.newInstance()
+                  .newDocumentBuilder()
+                  .parse(tree.resolve("docs").resolve(plot).toFile())
+                  .getElementsByTagName("circle")
+                  .getLength())
+          .isEqualTo(16);
+    }
+    assertThat(tree.resolve("docs/latency-median.svg")).content().contains("etcd, 300: 16<");
+    assertThat(tree.resolve("docs/latency-99.svg")).content().contains("etcd, 300: 40<");
+  }
+
+  @Test
+  void onlyMarkedTextChangesAndASecondTimeNothing() throws IOException {
+    Page.read(results).write(ROOT, tree);
+    Path again = results.resolve("again");
+    Page.read(results).write(tree, again);
+
+    for (String file : List.of("README.md", "docs/benchmarks.md")) {
+      assertThat(unmarked(tree.resolve(file))).isEqualTo(unmarked(ROOT.resolve(file)));
+      assertThat(again.resolve(file)).hasSameBinaryContentAs(tree.resolve(file));
+    }
+  }
+
+  @Test
+  void aSkippedSystemAndASecondCommitAreTold() throws IOException {
+    save(PagePart.STANDARD, "compare.json", report(PagePart.STANDARD, 3));
+    Files.writeString(results.resolve("apply").resolve(Page.COMMIT_FILE), "def5678\n");
+    Page page = Page.read(results);
+    page.write(ROOT, tree);
+
+    assertThat(page.incomplete()).containsExactly(PagePart.STANDARD);
+    assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
+        .contains(
+            "- Commit: abc1234, def5678.",
+            "- etcd is skipped",
+            "| put, 300 a second, median | 4.0 | 8.0 (2.00) | 2.0 (0.50) | - |");
+  }
+
+  @Test
+  void aPartThatDidNotEndIsRefused() throws IOException {
+    Files.delete(results.resolve("loopback").resolve(Page.COMMIT_FILE));
+
+    assertThatThrownBy(() -> Page.read(results))
+        .isInstanceOf(BenchmarkFailedException.class)
+        .hasMessageEndingWith("measure them with --parts loopback");
+  }
+
+  @Test
+  void aMarkWithoutItsEndIsRefusedBeforeAnythingIsWritten() throws IOException {
+    Page page = Page.read(results);
+    page.write(ROOT, tree);
+    Path broken = tree.resolve("docs/benchmarks.md");
+    Files.writeString(broken, Files.readString(broken).replaceFirst("<!-- end -->", ""));
+    Path target = results.resolve("target");
+
+    assertThatThrownBy(() -> page.write(tree, target))
+        .isInstanceOf(BenchmarkFailedException.class)
+        .hasMessageContaining("lacks <!-- measured: machine -->");
+    assertThat(target).doesNotExist();
+  }
+
+  @Test
+  void theCommandsKnowTheOptionsOfEachPart() {
+    for (PagePart part : PagePart.values()) {
+      for (boolean trial : List.of(false, true)) {
+        String[] options = part.options(trial).toArray(String[]::new);
+        assertThat(new CommandLine(part.command()).parseArgs(options).unmatched()).isEmpty();
+      }
+    }
+  }
+
+  private static String unmarked(Path file) throws IOException {
+    return Files.readString(file).replaceAll("(?s)<!-- measured: .*?<!-- end -->", "");
+  }
+
+  private void save(PagePart part, String file, Object content) throws IOException {
+    Path folder = Files.createDirectories(results.resolve(part.toString()));
+    Json.write(folder.resolve(file), content);
+    Files.writeString(folder.resolve(Page.COMMIT_FILE), "abc1234\n");
+  }
+
+  private static CompareReport report(PagePart part, int systemCount) {
+    List<SystemResult> systems = new ArrayList<>();
+    for (int i = 0; i < systemCount; i++) {
+      systems.add(result(part, part.systems().get(i), SPEEDS.get(i)));
+    }
+    return new CompareReport(
+        new Machine("2026-11-25T10:00:00Z", 2, 24, "Linux", "JDK", 121),
+        3,
+        1_000,
+        1,
+        5,
+        10,
+        "-Xmx1g",
+        Delays.STANDARD,
+        true,
+        part.cases(),
+        "",
+        systems,
+        systemCount < part.systems().size() ? List.of("etcd is skipped") : List.of());
+  }
+
+  private static SystemResult result(PagePart part, PeerSystem system, double speed) {
+    List<CaseResult> cases = new ArrayList<>();
+    List<CaseCost> costs = new ArrayList<>();
+    for (LoadCase load : part.cases()) {
+      if (system != PeerSystem.RATIS || load.workload() == Workload.PUT) {
+        Latency latency = new Latency(4_000 / speed, 0, 10_000 / speed, 0, 0);
+        int lost = system == PeerSystem.ETCD && load.perSecond() == 4_000 ? 1 : 0;
+        RoundResult round =
+            new RoundResult(100, 8_000 * speed, lost, null, 1 + lost, latency, latency);
+        cases.add(CaseResult.of(load, List.of(round)));
+        costs.add(new CaseCost(load, Map.of(Cost.LEADER_ALLOCATED, 600 / speed)));
+      }
+    }
+    MeasuredDelays delays =
+        new MeasuredDelays(Delays.NONE, List.of(new Probed(1, 1)), Held.NOTHING, Held.NOTHING);
+    return new SystemResult(
+        system.toString(), Map.of("version", system + " 1"), cases, costs, delays);
+  }
+}
