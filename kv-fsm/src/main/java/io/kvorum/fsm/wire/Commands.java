@@ -4,6 +4,7 @@ package io.kvorum.fsm.wire;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.wire.WireProto.CommandProto;
 import io.kvorum.fsm.wire.WireProto.RequestProto;
+import io.kvorum.fsm.wire.WireProto.WriteProto;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -62,7 +63,21 @@ public final class Commands {
 
   /** The bytes of a request, for {@link CommandPart#once}. */
   public static ByteString request(Request request) {
-    return RequestEncoder.toProto(request).toByteString();
+    if (!(request instanceof Request.Write write)) {
+      return RequestEncoder.toProto(request).toByteString();
+    }
+    // The same bytes without a builder of requests, which has a field for each kind.
+    WriteProto proto = RequestEncoder.toWriteProto(write);
+    byte[] bytes =
+        new byte[CodedOutputStream.computeMessageSize(RequestProto.WRITE_FIELD_NUMBER, proto)];
+    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    try {
+      out.writeMessage(RequestProto.WRITE_FIELD_NUMBER, proto);
+      out.checkNoSpaceLeft();
+    } catch (IOException e) {
+      throw new UncheckedIOException("writing to an array", e);
+    }
+    return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   /**

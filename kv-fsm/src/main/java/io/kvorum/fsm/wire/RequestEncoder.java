@@ -45,14 +45,7 @@ final class RequestEncoder {
       inner = once.request();
     }
     if (inner instanceof Request.Write write) {
-      WriteProto.Builder mutations = WriteProto.newBuilder();
-      for (Mutation mutation : write.mutations()) {
-        mutations.addMutations(toProto(mutation));
-      }
-      for (Update update : write.updates()) {
-        mutations.addUpdates(toProto(update));
-      }
-      proto.setWrite(mutations);
+      proto.setWrite(toWriteProto(write));
     } else if (inner instanceof Request.DeletePrefix delete) {
       proto.setDeletePrefix(toProto(delete));
     } else if (inner instanceof Request.OnePhase onePhase) {
@@ -117,6 +110,17 @@ final class RequestEncoder {
               .setOfMove(staged.ofMove()));
     } else if (!upload(inner, proto)) {
       proto.setSession(session(inner));
+    }
+    return proto.build();
+  }
+
+  static WriteProto toWriteProto(Request.Write write) {
+    WriteProto.Builder proto = WriteProto.newBuilder();
+    for (Mutation mutation : write.mutations()) {
+      proto.addMutations(toProto(mutation));
+    }
+    for (Update update : write.updates()) {
+      proto.addUpdates(toProto(update));
     }
     return proto.build();
   }

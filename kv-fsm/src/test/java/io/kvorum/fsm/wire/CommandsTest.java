@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.Mutation;
+import io.kvorum.api.Update;
 import io.kvorum.fsm.wire.WireProto.CommandProto;
 import io.kvorum.fsm.wire.WireProto.DeletePrefixProto;
 import io.kvorum.fsm.wire.WireProto.FenceProto;
@@ -60,6 +61,8 @@ final class CommandsTest {
     for (Request request :
         List.of(
             new Request.Write(List.of(Mutation.put(KEY, new byte[300], 7))),
+            new Request.Write(List.of()),
+            new Request.Write(List.of(new Mutation.Delete(KEY)), List.of(Update.add(VALUE, 3))),
             new Request.DeletePrefix(KEY, null))) {
       for (long acknowledged : new long[] {0, 200, Long.MAX_VALUE}) {
         CommandPart part =

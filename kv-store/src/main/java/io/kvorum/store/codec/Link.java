@@ -3,7 +3,6 @@ package io.kvorum.store.codec;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /*
@@ -26,7 +25,6 @@ public record Link(long depth, List<UndoRef> refs) {
   public static final Link NONE = new Link(0, List.of());
 
   private static final int BITS_A_LEVEL = 4;
-  private static final int LONGEST_VARINT = 10;
 
   /** The link of a version that replaces the one with this link, which stands at {@code ref}. */
   public Link next(UndoRef ref) {
@@ -34,12 +32,12 @@ public record Link(long depth, List<UndoRef> refs) {
     if (levels == 1) {
       return new Link(depth + 1, List.of(ref));
     }
-    List<UndoRef> next = new ArrayList<>(levels);
+    UndoRef[] next = new UndoRef[levels];
     for (int level = 0; level < levels; level++) {
       long between = 1L << (level * BITS_A_LEVEL);
-      next.add(depth % between == 0 ? ref : refs.get(level));
+      next[level] = depth % between == 0 ? ref : refs.get(level);
     }
-    return new Link(depth + 1, List.copyOf(next));
+    return new Link(depth + 1, List.of(next));
   }
 
   /** Levels 0 and every k with 16 to the k below the depth. */
@@ -56,15 +54,25 @@ public record Link(long depth, List<UndoRef> refs) {
     if (depth == 0) {
       return new byte[0];
     }
-    ByteBuffer bytes = ByteBuffer.allocate(LONGEST_VARINT * (1 + 3 * refs.size()));
+    int length = Varints.length(depth);
+    for (UndoRef ref : refs) {
+      length += Varints.length(distance(ref, commitTs));
+      length += Varints.length(ref.sequence()) + Varints.length(ref.index());
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(length);
     Varints.put(bytes, depth);
     for (UndoRef ref : refs) {
-      long distance = ref.dueTs() - commitTs;
-      Varints.put(bytes, (distance << 1) ^ (distance >> 63)); // few bytes for either sign
+      Varints.put(bytes, distance(ref, commitTs));
       Varints.put(bytes, ref.sequence());
       Varints.put(bytes, ref.index());
     }
-    return Arrays.copyOf(bytes.array(), bytes.position());
+    return bytes.array();
+  }
+
+  /** In zigzag encoding, which takes few bytes for either sign. */
+  private static long distance(UndoRef ref, long commitTs) {
+    long distance = ref.dueTs() - commitTs;
+    return (distance << 1) ^ (distance >> 63);
   }
 
   /**
