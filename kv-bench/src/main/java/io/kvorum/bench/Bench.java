@@ -10,6 +10,7 @@ import io.kvorum.bench.failover.FailoverCommand;
 import io.kvorum.bench.fsm.FsmCommand;
 import io.kvorum.bench.fsync.FsyncCommand;
 import io.kvorum.bench.groups.GroupsCommand;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.large.LargeCommand;
 import io.kvorum.bench.load.LoadCommand;
@@ -18,12 +19,9 @@ import io.kvorum.bench.mirror.MirrorCommand;
 import io.kvorum.bench.store.StoreCommand;
 import io.kvorum.bench.tls.TlsCommand;
 import java.io.PrintWriter;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** The root of {@code kv bench}. Exit codes: 0 measured; 1 could not; 2 a bad option. */
 @Command(
@@ -47,12 +45,10 @@ import picocli.CommandLine.Spec;
       StoreCommand.class,
       TlsCommand.class
     })
-public final class Bench implements Runnable {
+public final class Bench extends BenchCommand implements Runnable {
 
   private static final int FAILED = 1;
   private static final int BAD_OPTION = 2;
-
-  @Spec private @Nullable CommandSpec spec;
 
   private Bench() {}
 
@@ -72,13 +68,6 @@ public final class Bench implements Runnable {
     throw new ParameterException(
         spec().commandLine(),
         "name a benchmark: " + String.join(", ", spec().commandLine().getSubcommands().keySet()));
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 
   private static int badOption(ParameterException e) {

@@ -2,6 +2,7 @@
 package io.kvorum.bench.apply;
 
 import io.kvorum.bench.driver.FsyncProbe;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.JmhRun;
 import io.kvorum.bench.jmh.RunFolders;
@@ -12,11 +13,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench apply}: runs {@link ApplyMutationsRaft} and reports. */
 @Command(
@@ -27,15 +25,13 @@ import picocli.CommandLine.Spec;
           + " what a direct write costs in each. Prints a table; leaves JSON, a plot and the log"
           + " of JMH in a folder."
     })
-public final class ApplyCommand implements Callable<Integer> {
+public final class ApplyCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int CASES = 9;
 
   @Mixin private RunFolders folders = new RunFolders();
 
   @Mixin private JmhRun run = new JmhRun();
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
@@ -65,12 +61,5 @@ public final class ApplyCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw new BenchmarkFailedException("the results could not be written: " + e, e);
     }
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

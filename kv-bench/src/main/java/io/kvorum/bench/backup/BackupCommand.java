@@ -7,6 +7,7 @@ import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.load.KvorumTarget;
@@ -21,11 +22,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench backup}: the same load while a replica is backed up, and while none is. */
 @Command(
@@ -36,10 +34,9 @@ import picocli.CommandLine.Spec;
           + " while one of them is backed up, one whole backup after the other, and without that,"
           + " in turns. The backups are on the disk of the replicas."
     })
-public final class BackupCommand implements Callable<Integer> {
+public final class BackupCommand extends BenchCommand implements Callable<Integer> {
 
   @Mixin private LoadOptions options = new LoadOptions();
-  @Spec private @Nullable CommandSpec spec;
 
   private int backups; // taken by one thread at a time
 
@@ -109,12 +106,5 @@ public final class BackupCommand implements Callable<Integer> {
         throw new UncheckedIOException(e);
       }
     } while (!isOver.get());
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -10,6 +10,7 @@ import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.load.LoadOptions;
@@ -34,10 +35,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench compare}: starts the systems, measures them in turns, and reports. */
 @Command(
@@ -50,7 +49,7 @@ import picocli.CommandLine.Spec;
           + " costs the leader and a follower; leaves compare.json, report.html and the replicas'"
           + " logs in a folder."
     })
-public final class CompareCommand implements Callable<Integer> {
+public final class CompareCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int REPLICAS = 3;
   private static final double MAX_DELAY_MILLIS = 100;
@@ -113,8 +112,6 @@ public final class CompareCommand implements Callable<Integer> {
       paramLabel = "DIR",
       description = "Folder for the results. Default: bench-out/compare-<time> here.")
   private @Nullable Path out;
-
-  @Spec private @Nullable CommandSpec spec;
 
   private final int electionFactor;
 
@@ -302,12 +299,5 @@ public final class CompareCommand implements Callable<Integer> {
 
   private PrintWriter err() {
     return spec().commandLine().getErr();
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

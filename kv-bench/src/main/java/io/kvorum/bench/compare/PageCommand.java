@@ -4,6 +4,7 @@ package io.kvorum.bench.compare;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.bench.driver.LoadFailedException;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -16,10 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench page}: measures each {@link PagePart}, and writes the {@link Page}. */
 @Command(
@@ -30,7 +29,7 @@ import picocli.CommandLine.Spec;
           + " Takes about 25 minutes; needs git, etcd on the PATH, and what compare --standard"
           + " needs. Each part keeps its results in a folder, so that one can be repeated."
     })
-public final class PageCommand implements Callable<Integer> {
+public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int GIT_SECONDS = 60;
 
@@ -59,8 +58,6 @@ public final class PageCommand implements Callable<Integer> {
           "Folder for the results, on the disk that is measured. Default: bench-out/page here, or"
               + " bench-out/page-trial.")
   private @Nullable Path out;
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() throws Exception {
@@ -164,12 +161,5 @@ public final class PageCommand implements Callable<Integer> {
     PrintWriter err = spec().commandLine().getErr();
     err.println(line);
     err.flush();
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -8,24 +8,20 @@ import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
 import io.kvorum.bench.load.KvorumTarget;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench contention}. */
 @Command(
@@ -35,7 +31,7 @@ import picocli.CommandLine.Spec;
       "Measures adds and merges on one key, the hand-over of a lock, and a busy lease beside an"
           + " import, with callers on three replicas in this JVM. Leaves JSON in a folder."
     })
-public final class ContentionCommand implements Callable<Integer> {
+public final class ContentionCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int REPLICAS = 3;
   private static final int MOST_CALLERS = 1_024;
@@ -93,8 +89,6 @@ public final class ContentionCommand implements Callable<Integer> {
       description = "How long the lease is busy; 0: not at all. Default: ${DEFAULT-VALUE}.")
   private int leaseSeconds;
 
-  @Spec private @Nullable CommandSpec spec;
-
   @Override
   public Integer call() {
     check("--callers", callers, REPLICAS, MOST_CALLERS);
@@ -134,26 +128,5 @@ public final class ContentionCommand implements Callable<Integer> {
           "busyLease",
           BusyLease.measure(cluster.leaderFirst().get(1), locks, callers, leaseSeconds));
     }
-  }
-
-  private void tell(Map<String, Object> report, String name, Object result) {
-    report.put(name, result);
-    PrintWriter out = spec().commandLine().getOut();
-    out.println(result);
-    out.flush();
-  }
-
-  private void check(String option, int value, int least, int most) {
-    if (value < least || value > most) {
-      throw new ParameterException(
-          spec().commandLine(), option + " is " + value + ", allowed are " + least + " to " + most);
-    }
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -4,6 +4,7 @@ package io.kvorum.bench.failover;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
@@ -16,13 +17,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench failover}: makes every {@link Fault} and reports. */
 @Command(
@@ -34,7 +32,7 @@ import picocli.CommandLine.Spec;
           + " when a follower is paused. Then looks for writes that were lost or applied twice."
           + " Prints a table, leaves JSON in a folder; exit code 1 if there are any."
     })
-public final class FailoverCommand implements Callable<Integer> {
+public final class FailoverCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int REPLICAS = 3;
   private static final int MAX_TRIES = 1_000;
@@ -47,8 +45,6 @@ public final class FailoverCommand implements Callable<Integer> {
       defaultValue = "10",
       description = "How often each fault is made. Default: 10.")
   private int tries = 10;
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
@@ -105,12 +101,5 @@ public final class FailoverCommand implements Callable<Integer> {
     out.println("results: " + results + " (failover.json)");
     out.flush();
     return writes.isClean() ? 0 : 1;
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.fsm;
 
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.JmhRun;
 import io.kvorum.bench.jmh.RunFolders;
 import java.io.PrintWriter;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench fsm}: measures every part of a write's way, and reports. */
 @Command(
@@ -21,13 +19,11 @@ import picocli.CommandLine.Spec;
           + " without Raft: its codec, and the state machine on RocksDB in nosync mode. Prints a"
           + " table; leaves JSON and the log of JMH in a folder."
     })
-public final class FsmCommand implements Callable<Integer> {
+public final class FsmCommand extends BenchCommand implements Callable<Integer> {
 
   @Mixin private RunFolders folders = new RunFolders();
 
   @Mixin private JmhRun run = new JmhRun();
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
@@ -48,12 +44,5 @@ public final class FsmCommand implements Callable<Integer> {
     stdout.println("results: " + places.results() + " (fsm.json, jmh.log)");
     stdout.flush();
     return 0;
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -6,6 +6,7 @@ import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
@@ -20,13 +21,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench fsync}: runs every {@link FsyncCase} and reports. */
 @Command(
@@ -37,7 +35,7 @@ import picocli.CommandLine.Spec;
           + " entry, bytes written to the device for each byte of the user, and writes a second, on"
           + " replicas in this JVM. Prints a table; leaves JSON and plots in a folder."
     })
-public final class FsyncCommand implements Callable<Integer> {
+public final class FsyncCommand extends BenchCommand implements Callable<Integer> {
 
   private static final List<Integer> ALLOWED_REPLICAS = List.of(1, 3, 5);
   private static final int MAX_WRITERS = 1024;
@@ -78,8 +76,6 @@ public final class FsyncCommand implements Callable<Integer> {
       defaultValue = "5",
       description = "Measured seconds of each case and round. Default: 5.")
   private int seconds = 5;
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
@@ -169,12 +165,5 @@ public final class FsyncCommand implements Callable<Integer> {
     if (!allowed) {
       throw new ParameterException(spec().commandLine(), sentence);
     }
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -6,11 +6,11 @@ import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,13 +18,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench groups}. */
 @Command(
@@ -34,7 +31,7 @@ import picocli.CommandLine.Spec;
       "Measures a store over several groups: transactions over two groups beside those in one, a hot pair of keys,"
           + " reads with few and many groups, and puts with three and six nodes. Leaves JSON in a folder."
     })
-public final class GroupsCommand implements Callable<Integer> {
+public final class GroupsCommand extends BenchCommand implements Callable<Integer> {
 
   private static final List<String> PARTS = List.of("transactions", "reads", "puts");
   private static final int FEW_GROUPS = 4;
@@ -95,8 +92,6 @@ public final class GroupsCommand implements Callable<Integer> {
       description = "Length of a round before the first. Default: ${DEFAULT-VALUE}.")
   private int warmupMillis;
 
-  @Spec private @Nullable CommandSpec spec;
-
   @Override
   public Integer call() {
     check("--callers", callers, 1, MOST_CALLERS);
@@ -148,26 +143,5 @@ public final class GroupsCommand implements Callable<Integer> {
     if (parts.contains("puts")) {
       tell(report, "puts", PutCost.measure(folder, results, puts, schedule));
     }
-  }
-
-  private void tell(Map<String, Object> report, String name, Object result) {
-    report.put(name, result);
-    PrintWriter out = spec().commandLine().getOut();
-    out.println(result);
-    out.flush();
-  }
-
-  private void check(String option, int value, int least, int most) {
-    if (value < least || value > most) {
-      throw new ParameterException(
-          spec().commandLine(), option + " is " + value + ", allowed are " + least + " to " + most);
-    }
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -14,6 +14,7 @@ import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.load.KvorumTarget;
@@ -33,12 +34,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench large}: large values, alone and beside other load. */
 @Command(
@@ -49,7 +47,7 @@ import picocli.CommandLine.Spec;
           + " them: how long it takes, and how much reaches the disk. Then it puts load on the"
           + " group while such values are written, and without that, in turns."
     })
-public final class LargeCommand implements Callable<Integer> {
+public final class LargeCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int REPLICAS = 3;
   private static final int MIB = 1024 * 1024;
@@ -71,8 +69,6 @@ public final class LargeCommand implements Callable<Integer> {
       defaultValue = "64",
       description = "Length of each value, in MiB. Default: 64.")
   private int mebibytes;
-
-  @Spec private @Nullable CommandSpec spec;
 
   private long written; // values so far
 
@@ -206,12 +202,5 @@ public final class LargeCommand implements Callable<Integer> {
     PrintWriter out = spec().commandLine().getOut();
     out.println(line);
     out.flush();
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

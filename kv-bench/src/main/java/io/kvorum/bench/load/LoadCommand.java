@@ -7,6 +7,7 @@ import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import java.io.IOException;
@@ -18,9 +19,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench load}: puts load on a cluster in this JVM and reports. */
 @Command(
@@ -31,7 +30,7 @@ import picocli.CommandLine.Spec;
           + " 100-byte values. Closed loop with so many requests in flight, or open loop at a rate."
           + " Prints a table of medians."
     })
-public final class LoadCommand implements Callable<Integer> {
+public final class LoadCommand extends BenchCommand implements Callable<Integer> {
 
   private static final Set<Integer> REPLICAS = Set.of(1, 3, 5);
 
@@ -56,8 +55,6 @@ public final class LoadCommand implements Callable<Integer> {
       paramLabel = "FILE",
       description = "Where to write all results as JSON. Default: nowhere.")
   private @Nullable Path json;
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
@@ -111,12 +108,5 @@ public final class LoadCommand implements Callable<Integer> {
     }
     options.check(false, "--mode is " + mode + ", allowed are sync, nosync, nowal");
     throw new IllegalStateException();
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

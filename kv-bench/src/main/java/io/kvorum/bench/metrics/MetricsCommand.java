@@ -8,6 +8,7 @@ import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Workload;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.load.KvorumTarget;
@@ -19,11 +20,8 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code kv bench metrics}: the same load with and without metrics, in turns, so that whatever else
@@ -37,10 +35,9 @@ import picocli.CommandLine.Spec;
           + " cluster in this JVM: puts without and with them, in turns. Prints for each load the"
           + " medians, and the median of the differences of neighbours."
     })
-public final class MetricsCommand implements Callable<Integer> {
+public final class MetricsCommand extends BenchCommand implements Callable<Integer> {
 
   @Mixin private LoadOptions options = new LoadOptions();
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
@@ -95,12 +92,5 @@ public final class MetricsCommand implements Callable<Integer> {
     } finally {
       metrics.forEach(KvorumMetrics::close);
     }
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -4,6 +4,7 @@ package io.kvorum.bench.mirror;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Machine;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
@@ -13,13 +14,9 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench mirror}. */
 @Command(
@@ -29,7 +26,7 @@ import picocli.CommandLine.Spec;
       "Measures how long a mirror of a map takes until it is complete, what a get from it costs,"
           + " and how far it is behind while the map changes. Leaves JSON in a folder."
     })
-public final class MirrorCommand implements Callable<Integer> {
+public final class MirrorCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int MOST_ENTRIES = 10_000_000;
   private static final int MOST_SECONDS = 3_600;
@@ -58,13 +55,11 @@ public final class MirrorCommand implements Callable<Integer> {
       description = "How many replicas. Default: ${DEFAULT-VALUE}.")
   private int replicas;
 
-  @Spec private @Nullable CommandSpec spec;
-
   @Override
   public Integer call() {
-    check("--entries", entries, MOST_ENTRIES);
-    check("--seconds", seconds, MOST_SECONDS);
-    check("--replicas", replicas, MOST_REPLICAS);
+    check("--entries", entries, 1, MOST_ENTRIES);
+    check("--seconds", seconds, 1, MOST_SECONDS);
+    check("--replicas", replicas, 1, MOST_REPLICAS);
     RunFolders.Places places = folders.prepare();
     try {
       Machine machine = Machine.here(FsyncProbe.medianMicros(places.stores()));
@@ -83,19 +78,5 @@ public final class MirrorCommand implements Callable<Integer> {
       throw new BenchmarkFailedException("a measurement failed: " + e.getMessage(), e);
     }
     return 0;
-  }
-
-  private void check(String option, int value, int most) {
-    if (value < 1 || value > most) {
-      throw new ParameterException(
-          spec().commandLine(), option + " is " + value + ", allowed are 1 to " + most);
-    }
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

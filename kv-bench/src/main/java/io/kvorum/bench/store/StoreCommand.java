@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.store;
 
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.JmhRun;
@@ -13,13 +14,10 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.results.RunResult;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench store}: makes the data, measures every operation on it, and reports. */
 @Command(
@@ -29,7 +27,7 @@ import picocli.CommandLine.Spec;
       "Measures each operation of the store beside the raw RocksDB operation that it cannot beat."
           + " Prints a table; leaves JSON and the log of JMH in a folder."
     })
-public final class StoreCommand implements Callable<Integer> {
+public final class StoreCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int FEWEST_KEYS = 2_000;
   private static final int MOST_KEYS = 10_000_000;
@@ -46,8 +44,6 @@ public final class StoreCommand implements Callable<Integer> {
           "Keys in the store, 24 bytes each, with three versions of 80 bytes. All of it is held in"
               + " memory, about 0.8 KiB a key. Default: 1000000.")
   private int keys = 1_000_000;
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
@@ -84,12 +80,5 @@ public final class StoreCommand implements Callable<Integer> {
     }
     String include = "^" + getClass().getPackageName().replace(".", "\\.") + "\\.";
     return run.measure(places, "store", include, StoreRow.CASES, properties);
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }

@@ -10,6 +10,7 @@ import io.kvorum.bench.driver.LoadDriver;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.driver.RoundResult;
+import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.load.KvorumTarget;
@@ -19,11 +20,8 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code kv bench tls}: the same load on a cluster in plain text and on one with TLS, in turns. */
 @Command(
@@ -33,13 +31,11 @@ import picocli.CommandLine.Spec;
       "Puts the same load on two clusters of three replicas in this JVM, in plain text and with"
           + " mutual TLS, in turns. Prints the medians and what TLS costs."
     })
-public final class TlsCommand implements Callable<Integer> {
+public final class TlsCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int REPLICAS = 3;
 
   @Mixin private LoadOptions options = new LoadOptions();
-
-  @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
@@ -103,12 +99,5 @@ public final class TlsCommand implements Callable<Integer> {
       throw new LoadFailedException(load + ": " + result.firstError(), null);
     }
     return result.perSecond();
-  }
-
-  private CommandSpec spec() {
-    if (spec == null) {
-      throw new IllegalStateException("not run through picocli");
-    }
-    return spec;
   }
 }
