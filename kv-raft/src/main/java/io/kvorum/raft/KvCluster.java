@@ -209,7 +209,10 @@ public final class KvCluster {
     change(next -> next.removeDrained(node));
   }
 
-  /** Has the loop begin no further step until {@link #resume}. Copies under way go on. */
+  /**
+   * Has the loop begin no further step until {@link #resume}. Copies under way go on. A replica
+   * that is added or removed by hand meanwhile keeps its data.
+   */
   public void pause() {
     change(next -> next.setPaused(true));
   }

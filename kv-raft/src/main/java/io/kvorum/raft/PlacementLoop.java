@@ -8,6 +8,7 @@ import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.placement.Layout;
+import io.kvorum.raft.internal.placement.LeaderMoves;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.placement.PlacementPlan;
 import io.kvorum.raft.internal.placement.Step;
@@ -66,6 +67,7 @@ final class PlacementLoop {
 
   // Of the round that is under way: there is one at a time.
   private final Map<String, Long> silentSince = new HashMap<>();
+  private final LeaderMoves leaderMoves;
   private long term = -1;
   private String trouble = "";
 
@@ -76,6 +78,8 @@ final class PlacementLoop {
     this.placement = placement;
     this.sharding = sharding;
     this.thread = Threads.pool("kvorum-" + host.id() + "-placement", 1);
+    this.leaderMoves =
+        new LeaderMoves(host.settings().electionMax(), host.scheduler().ticker()::nanos);
     Stream.of(Step.Kind.values()).forEach(kind -> counts.put(countedAs(kind), 0L));
     counts.put(FAILED, 0L);
   }
@@ -170,13 +174,16 @@ final class PlacementLoop {
         || known.groups().keySet().stream().allMatch(name -> isInStep(known, name))) {
       return;
     }
+    Map<String, KvGroup> before = groups.all(); // the catalog says nothing about later ones
     PlacementCatalog catalog = sharding.placement(Deadline.after(STEP));
     Survey survey = placement.survey(catalog);
     catalog
         .groups()
         .forEach(
             (name, placed) -> {
-              if (!closed && !isInStep(catalog, name)) {
+              if (!closed
+                  && Objects.equals(before.get(name), groups.all().get(name))
+                  && !isInStep(catalog, name)) {
                 attempt(
                     "placing group " + name + " on " + host.id(),
                     () -> follow(name, placed, survey));
@@ -188,7 +195,8 @@ final class PlacementLoop {
   private boolean isInStep(PlacementCatalog catalog, String name) {
     KvGroup own = groups.all().get(name);
     if (!catalog.wants(name, host.id())) {
-      return own == null;
+      // During a pause the operator may change members by hand, so the catalog says too little.
+      return own == null || catalog.content().getPaused();
     }
     return own != null && !own.isRemoved() && !isOutdated(catalog, name, own);
   }
@@ -300,7 +308,9 @@ final class PlacementLoop {
           || sharding.knownPlacement().content().getPaused()) {
         return;
       }
-      attempt(step.toString(), () -> take(step, survey));
+      Layout.Group group =
+          step.group().equals(Layout.FIRST) ? layout.first() : survey.group(step.group());
+      attempt(step.toString(), () -> leaderMoves.take(step, group, () -> take(step, survey)));
     }
   }
 

@@ -245,6 +245,33 @@ final class PlacedClusterTest {
   }
 
   @Test
+  void aPausedLoopDeletesNoCopyThatWasMadeByHand() {
+    replicas = 1;
+    builder(0).init();
+    start(0, 1);
+    until(() -> node(0).members().size() == 2);
+    node(0).cluster().createGroup("a", PATIENCE);
+    node(0).cluster().pause();
+    KvNode voter = node(votersOfA().contains("kv-0") ? 0 : 1);
+    KvNode other = node(voter.id().equals("kv-0") ? 1 : 0);
+
+    KvGroup joined = other.groups().join("a");
+    until(() -> joined.ready().isYes() || !other.groups().all().containsKey("a"));
+    assertThat(other.groups().all()).containsEntry("a", joined);
+    voter.groups().get("a").removeMember(other.id(), PATIENCE);
+    until(() -> votersOfA().equals(List.of(voter.id())) && !joined.ready().isYes());
+    for (int i = 0;
+        other.groups().all().keySet().stream().filter(n -> !n.equals("a")).count() < 2;
+        i++) {
+      node(0).cluster().createGroup("b" + i, PATIENCE); // until its loop has passed "a" twice
+    }
+    assertThat(other.groups().all()).containsEntry("a", joined);
+
+    node(0).cluster().resume();
+    until(() -> !other.groups().all().containsValue(joined));
+  }
+
+  @Test
   void aLearnerFindsNodesThatHaveMovedAndOutlivesItsRemoval() {
     replicas = 1;
     builder(0).init();
