@@ -74,6 +74,8 @@ public final class Chaos {
   private int histories;
   private int undecided;
   private long memory;
+  private int largeValues;
+  private int guardedWrites;
 
   /**
    * @param replicas of the group when it begins
@@ -158,6 +160,16 @@ public final class Chaos {
         Optional.ofNullable(problem));
   }
 
+  /** How many large values the judged rounds have written. */
+  int largeValues() {
+    return largeValues;
+  }
+
+  /** How many writes the judged rounds have made under a contended lock. */
+  int guardedWrites() {
+    return guardedWrites;
+  }
+
   private @Nullable String harm(ProcessCluster cluster, Operator operator, FaultMaker maker) {
     Nodes nodes = operator.nodes();
     try {
@@ -192,6 +204,9 @@ public final class Chaos {
       }
       return null;
     } catch (AssertionError | IOException | RuntimeException e) {
+      if (setup.isPlaced()) {
+        cluster.ids().forEach(id -> progress.accept(id + ": " + nodes.describe(id)));
+      }
       return String.valueOf(e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -238,6 +253,8 @@ public final class Chaos {
       }
       judge(history, number);
       past.add(history);
+      largeValues += round.largeValues();
+      guardedWrites += round.guardedWrites();
     }
     for (String id : cluster.ids()) {
       memory = Math.max(memory, cluster.process(id).mostMemoryBytes());
@@ -260,6 +277,10 @@ public final class Chaos {
     pauses.begins(Pauses.NOTHING);
     progress.accept(
         String.format(Locale.ROOT, "%s (%.1f s)", words, (System.nanoTime() - start) / 1e9));
+    long pause = pauses.takeRecentMillis();
+    if (setup.isPlaced()) {
+      progress.accept("  writes paused for " + pause + " ms at most");
+    }
   }
 
   private void judge(History history, int number) {

@@ -122,6 +122,11 @@ public final class ChaosSetup {
     return new ChaosSetup(origin, seedList, tls, sharded, backups, size);
   }
 
+  /** Whether one node keeps backups, which are restored at the end. */
+  ChaosSetup withBackups(boolean kept) {
+    return new ChaosSetup(origin, seedList, tls, sharded, kept, placed);
+  }
+
   boolean isPlaced() {
     return placed != null;
   }
@@ -156,7 +161,7 @@ public final class ChaosSetup {
   }
 
   boolean keepsBackups() {
-    return backups && !isSpread(); // not tried with groups that move
+    return backups;
   }
 
   /** Why a fault cannot be made in such a cluster on this machine; empty if it can. */

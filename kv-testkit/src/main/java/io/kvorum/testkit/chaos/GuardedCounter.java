@@ -29,6 +29,11 @@ final class GuardedCounter {
     return true;
   }
 
+  /** How many counts were acknowledged. */
+  synchronized int size() {
+    return counts.size();
+  }
+
   synchronized void acknowledged(long token, long count) {
     Map.Entry<Long, Long> before = counts.floorEntry(token);
     Map.Entry<Long, Long> after = counts.ceilingEntry(token);

@@ -2,6 +2,7 @@
 package io.kvorum.testkit.chaos;
 
 import io.kvorum.testkit.process.ProcessCluster;
+import io.kvorum.testkit.process.ReplicaProcessException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -99,6 +100,15 @@ final class Nodes {
     }
     if (isPlaced) {
       insist(cluster.ids().get(0), "PLACED", cluster.ids().toArray(String[]::new));
+    }
+  }
+
+  /** How a node sees itself and the cluster, or why it does not tell. */
+  String describe(String id) {
+    try {
+      return ask(id, BRIEF, "DESCRIBE");
+    } catch (ReplicaProcessException e) {
+      return String.valueOf(e.getMessage());
     }
   }
 

@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   READY                       an error with the reason, unless ready() says yes
  *   STOPPED                     why a group of the node has stopped; empty if none has
+ *   DESCRIBE                    its readiness, and the status of the cluster
  *   LEADER number               of the group with this number, modulo their count
  *   LEAD                        this node takes the lead of all groups
  *   CHECKPOINT
@@ -96,6 +97,7 @@ final class OperatorWords {
     Map<String, Question> all = new HashMap<>();
     all.put("READY", order((node, words) -> checkReady(node)));
     all.put("STOPPED", question((node, words) -> failure(node)));
+    all.put("DESCRIBE", question((node, words) -> describe(node)));
     all.put("LEADER", question(OperatorWords::leader));
     all.put("LEAD", order(OperatorWords::lead));
     all.put("CHECKPOINT", order((node, words) -> node.checkpoint(timeout(words))));
@@ -175,6 +177,10 @@ final class OperatorWords {
     if (!ready.isYes()) {
       throw new UnavailableException(ready.reason(), null);
     }
+  }
+
+  private static String describe(KvNode node) {
+    return (node.ready().reason() + "; " + node.cluster().status()).replaceAll("[^ -~]", "; ");
   }
 
   private String failure(KvNode node) {

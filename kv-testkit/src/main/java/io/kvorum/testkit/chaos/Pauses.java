@@ -18,6 +18,7 @@ final class Pauses {
   private long last = System.nanoTime();
   private long longestNanos;
   private String longestFault = NOTHING;
+  private long recentNanos;
 
   synchronized void begins(String newFault) {
     fault = newFault;
@@ -28,6 +29,7 @@ final class Pauses {
 
   synchronized void acknowledged() {
     long now = System.nanoTime();
+    recentNanos = Math.max(recentNanos, now - last);
     if (now - last > longestNanos) {
       longestNanos = now - last;
       longestFault = first;
@@ -40,6 +42,13 @@ final class Pauses {
   synchronized void rest() {
     last = System.nanoTime();
     first = fault;
+  }
+
+  /** The longest pause that has ended since the last call. */
+  synchronized long takeRecentMillis() {
+    long millis = TimeUnit.NANOSECONDS.toMillis(recentNanos);
+    recentNanos = 0;
+    return millis;
   }
 
   synchronized long longestMillis() {

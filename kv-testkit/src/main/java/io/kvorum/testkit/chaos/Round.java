@@ -44,6 +44,7 @@ final class Round implements AutoCloseable {
   private final List<RovingWatch> watches = new ArrayList<>();
   private final Uploads uploads;
   private final Mirrors mirrors;
+  private final GuardedCounter counter;
   private final boolean sharded;
 
   /**
@@ -70,6 +71,7 @@ final class Round implements AutoCloseable {
     this.clients = new Clients(CLIENTS, callsPerSecond, pauses);
     this.uploads = new Uploads(prefix + "large/", replicas(), random());
     this.mirrors = new Mirrors(prefix, replicas());
+    this.counter = new GuardedCounter(prefix + "guarded/");
   }
 
   /** Lets the clients begin. */
@@ -100,7 +102,6 @@ final class Round implements AutoCloseable {
     clients.begin(new Expiring(prefix + "expires/", replicas(), random()));
     clients.begin(uploads);
     clients.begin(mirrors, REST_MILLIS);
-    GuardedCounter counter = new GuardedCounter(prefix + "guarded/");
     for (Replicas rival : List.of(replicas(), replicas())) {
       clients.begin(() -> counter.raise(rival), REST_MILLIS);
     }
@@ -147,6 +148,16 @@ final class Round implements AutoCloseable {
     }
     var unusedMirrored = kv.deletePrefix(ServiceWords.MIRRORED.getBytes(UTF_8));
     return history;
+  }
+
+  /** How many large values were acknowledged; after the {@link #end}. */
+  int largeValues() {
+    return uploads.acknowledged();
+  }
+
+  /** How many writes under the contended lock were acknowledged. */
+  int guardedWrites() {
+    return counter.size();
   }
 
   /** What the clients did so far. */

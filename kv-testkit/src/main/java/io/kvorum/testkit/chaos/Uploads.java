@@ -33,6 +33,7 @@ final class Uploads implements Client {
   private final Random random;
   private final Deque<Upload> kept = new ArrayDeque<>();
   private int count;
+  private int acknowledged;
   private long lastNanos = System.nanoTime() - GAP_NANOS;
 
   Uploads(String prefix, Replicas replicas, Random random) {
@@ -61,8 +62,14 @@ final class Uploads implements Client {
       throw e;
     }
     kept.add(upload);
+    acknowledged++;
     check(replicas, upload, false);
     return true;
+  }
+
+  /** How many were acknowledged; once its thread has ended. */
+  int acknowledged() {
+    return acknowledged;
   }
 
   /** Looks for all that must be there. */

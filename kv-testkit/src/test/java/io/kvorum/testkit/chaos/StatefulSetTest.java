@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -29,8 +31,12 @@ class StatefulSetTest {
   private static final int CALLS_PER_SECOND = 20;
 
   /* Processes that start side by side on few cores starve the elections of the usual timeout. */
+  private static final long ELECTION_MILLIS = FULL ? 4_000 : 2_400;
   private static final List<String> SETTINGS =
-      List.of(FULL ? "election=4000-8000" : "election=1200-2400");
+      List.of("election=" + ELECTION_MILLIS / 2 + "-" + ELECTION_MILLIS);
+
+  /* The followers miss their leader, one vote is split, and the callers find the new leader. */
+  private static final long FAIL_OVER_MILLIS = 3 * ELECTION_MILLIS;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
@@ -55,13 +61,16 @@ class StatefulSetTest {
     check(ChaosSetup.PLAIN.withPlacement(size).withSeedList(true).withTls(true), 3, steps);
   }
 
-  /** The seeds are one name, as they must be when no host stays. */
+  /**
+   * The seeds are one name, as they must be when no host stays. In the full size one node after the
+   * other keeps backups of all groups, which are restored and compared with the history at the end.
+   */
   @Test
   void aLostNodeIsRepairedAndHostsAreDrained() {
     int nodes = FULL ? 6 : 4;
     ChaosSetup.Placed size = new ChaosSetup.Placed(nodes, FULL ? 8 : 2, SETTINGS);
     check(
-        ChaosSetup.PLAIN.withPlacement(size).withSharded(true),
+        ChaosSetup.PLAIN.withPlacement(size).withSharded(true).withBackups(FULL),
         nodes,
         List.of(hasty(Fault.REPLACE, 0), orderly(FULL ? Fault.NEW_HOSTS : Fault.REMOVE, 0)));
   }
@@ -85,12 +94,26 @@ class StatefulSetTest {
             steps.stream().map(Step::fault).collect(Collectors.toSet()));
     String program = ChaosReplica.class.getName();
 
-    ChaosReport report =
-        new Chaos(options, setup, nodes, program, steps.iterator(), System.out::println).run();
+    Chaos chaos = new Chaos(options, setup, nodes, program, steps.iterator(), StatefulSetTest::log);
+
+    ChaosReport report = chaos.run();
 
     report.lines().forEach(System.out::println);
     assertThat(report.problem()).as("in %s", folder).isEmpty();
     assertThat(report.faults().values().stream().mapToInt(n -> n).sum()).isEqualTo(steps.size());
     assertThat(report.undecided()).isZero();
+    log(chaos.largeValues() + " large values, " + chaos.guardedWrites() + " guarded writes");
+    if (FULL) { // these depend on the speed of the machine
+      assertThat(chaos.largeValues()).as("large values").isPositive();
+      assertThat(chaos.guardedWrites()).as("guarded writes").isPositive();
+      assertThat(report.longestPauseMillis())
+          .as("the pause of writes: %s", report.longestPauseFault())
+          .isLessThan(FAIL_OVER_MILLIS);
+    }
+  }
+
+  /* With the time as the logs of the pods have it. */
+  private static void log(String line) {
+    System.out.println(LocalTime.now(ZoneId.systemDefault()) + " " + line);
   }
 }
