@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
@@ -70,6 +71,7 @@ public final class Chaos {
   private final Past past = new Past();
   private final Pauses pauses = new Pauses();
   private final Map<String, Integer> faults = new TreeMap<>();
+  private final Map<Fault, Long> pauseMillis = new EnumMap<>(Fault.class);
   private long calls;
   private int histories;
   private int undecided;
@@ -158,6 +160,11 @@ public final class Chaos {
         pauses.longestFault(),
         memory,
         Optional.ofNullable(problem));
+  }
+
+  /** The longest pause of writes during each kind of fault, or in the calm before it. */
+  Map<Fault, Long> pauseMillis() {
+    return new EnumMap<>(pauseMillis);
   }
 
   /** How many large values the judged rounds have written. */
@@ -278,6 +285,7 @@ public final class Chaos {
     progress.accept(
         String.format(Locale.ROOT, "%s (%.1f s)", words, (System.nanoTime() - start) / 1e9));
     long pause = pauses.takeRecentMillis();
+    pauseMillis.merge(step.fault(), pause, Math::max);
     if (setup.isPlaced()) {
       progress.accept("  writes paused for " + pause + " ms at most");
     }

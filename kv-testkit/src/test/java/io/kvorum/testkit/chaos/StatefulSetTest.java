@@ -10,6 +10,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -106,9 +107,12 @@ class StatefulSetTest {
     if (FULL) { // these depend on the speed of the machine
       assertThat(chaos.largeValues()).as("large values").isPositive();
       assertThat(chaos.guardedWrites()).as("guarded writes").isPositive();
-      assertThat(report.longestPauseMillis())
-          .as("the pause of writes: %s", report.longestPauseFault())
-          .isLessThan(FAIL_OVER_MILLIS);
+      Map<Fault, Long> pauses = chaos.pauseMillis();
+      if (Runtime.getRuntime().availableProcessors() < setup.placed().mostNodes()) {
+        pauses.remove(Fault.SCALE); // seven JVMs that start take the processors of the voters
+      }
+      assertThat(pauses)
+          .allSatisfy((fault, millis) -> assertThat(millis).isLessThan(FAIL_OVER_MILLIS));
     }
   }
 
