@@ -315,6 +315,11 @@ public final class EligibilityCheck implements AutoCloseable {
       }
       return false;
     }
+    if (joins && met.isEmpty()) {
+      // Another one may have joined a group of one meanwhile, which then takes this for a stranger.
+      boolean unused = others.areAgreedBy(others.names());
+      return false;
+    }
     // A vote that its lost directory has given is counted for one election timeout at most.
     if (!waited || !others.areAgreedBy(remembering())) {
       return false;

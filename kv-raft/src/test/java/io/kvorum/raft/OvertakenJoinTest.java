@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import static io.kvorum.raft.ThreeNodes.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two replicas join a group of one at the same time. */
+@Timeout(240)
+@Tag("slow")
+class OvertakenJoinTest {
+
+  /** A new replica waits for one election timeout before it asks to be added. */
+  @Test
+  void theSlowerOneJoinsThoughItWasToldOneMemberOnly(@TempDir Path folder) throws IOException {
+    try (ThreeNodes nodes = new ThreeNodes(folder)) {
+      KvNode n1 = nodes.found();
+      assertThat(n1.awaitLeader(PATIENCE)).isEqualTo("n1");
+      KvNode slow =
+          nodes.start(
+              nodes
+                  .described(3)
+                  .join(nodes.address(1))
+                  .electionTimeout(Duration.ofSeconds(4), Duration.ofSeconds(8)));
+      KvNode quick = nodes.start(nodes.described(2).join(nodes.address(1)));
+
+      await().atMost(PATIENCE).until(() -> quick.ready().isYes() && slow.ready().isYes());
+
+      assertThat(slow.members()).containsOnlyKeys("n1", "n2", "n3");
+    }
+  }
+}
