@@ -10,7 +10,6 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
-import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -65,7 +64,7 @@ class CachedReadsTest {
     }
     // A collector may leave some garbage where it is, so the bound is wide.
     assertThat(heapInUse() - before).isLessThan(stores * (32L << 20) / 4);
-    Reference.reachabilityFence(closed);
+    assertThat(closed).hasSize(stores); // they were reachable until here
   }
 
   private static long heapInUse() {
