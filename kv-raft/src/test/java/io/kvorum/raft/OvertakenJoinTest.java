@@ -3,8 +3,10 @@ package io.kvorum.raft;
 
 import static io.kvorum.raft.ThreeNodes.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.KvException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two replicas join a group of one at the same time. */
-@Timeout(240)
+/** One replica joins a group while another one is about to. */
+@Timeout(360)
 @Tag("slow")
 class OvertakenJoinTest {
 
@@ -35,6 +37,42 @@ class OvertakenJoinTest {
       await().atMost(PATIENCE).until(() -> quick.ready().isYes() && slow.ready().isYes());
 
       assertThat(slow.members()).containsOnlyKeys("n1", "n2", "n3");
+    }
+  }
+
+  /** The group gives the first one up after a minute. */
+  @Test
+  void oneThatHasDiedHoldsUpNoOtherWhileTheGroupIsWritten(@TempDir Path folder) throws IOException {
+    try (ThreeNodes nodes = new ThreeNodes(folder)) {
+      KvNode n1 = nodes.found();
+      assertThat(n1.awaitLeader(PATIENCE)).isEqualTo("n1");
+      try (KvNode dying =
+          nodes.start(
+              nodes
+                  .described(3)
+                  .join(nodes.address(1))
+                  .electionTimeout(Duration.ofSeconds(30), Duration.ofSeconds(60)))) {
+        await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () -> {
+                  assertThatThrownBy(
+                          () -> n1.addMember("n3", nodes.address(3), Duration.ofSeconds(1)))
+                      .isInstanceOf(KvException.class);
+                  assertThat(n1.members()).containsKey(dying.id());
+                });
+      }
+      KvNode next = nodes.start(nodes.described(2).join(nodes.address(1)));
+
+      await()
+          .atMost(PATIENCE.multipliedBy(3))
+          .until(
+              () -> {
+                var unused = n1.kv().put(new byte[] {1}, new byte[] {2}); // ten times a second
+                return next.ready().isYes();
+              });
+
+      assertThat(n1.members()).containsOnlyKeys("n1", "n2");
     }
   }
 }

@@ -267,6 +267,7 @@ public final class Appenders implements RpcType {
     @Override
     public @Nullable SnapshotInfo shouldInstallSnapshot() {
       catchUp.look(this::isHeldBack);
+      remindOfSilentNewcomer();
       boolean there = getServer().getStateMachine().getLatestSnapshot() != null;
       boolean checkpointWaits = there && !isReached() && shouldInstallSnapshot(true);
       entriesWait = checkpointWaits || isSilent(AWAY_TIMEOUTS);
@@ -274,6 +275,16 @@ public final class Appenders implements RpcType {
         catchUp.sendCheckpoint();
       }
       return null;
+    }
+
+    /*
+     * Ratis looks at a change of members only when a newcomer answers, or nothing is written. One
+     * that has died would hold up all later changes. This call has it look, and counts as no answer.
+     */
+    private void remindOfSilentNewcomer() {
+      if (getLeaderState().isFollowerBootstrapping(getFollower()) && isSilent(AWAY_TIMEOUTS)) {
+        getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+      }
     }
 
     private boolean isHeldBack() {
