@@ -141,7 +141,7 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
             .collect(joining("; "));
     return format(
         "- Commit: %s.\n- Machine: %s.\n- Versions: %s.",
-        String.join(", ", commits), standard.machine(), versions);
+        String.join(", ", commits), standard.machine().withoutDate(), versions);
   }
 
   private String standardCase() {

@@ -39,10 +39,14 @@ public record Machine(
   /** In one line. */
   @Override
   public String toString() {
+    return date + ", " + withoutDate();
+  }
+
+  /** The same for a document, which names the commit instead. */
+  public String withoutDate() {
     return String.format(
         Locale.ROOT,
-        "%s, %d cores, %d GiB, %s, %s, fsync of the disk %.0f us at the median",
-        date,
+        "%d cores, %d GiB, %s, %s, fsync of the disk %.0f us at the median",
         cores,
         memoryGib,
         system,
