@@ -18,15 +18,19 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.GroupsBackup;
+import io.kvorum.raft.internal.backup.GroupsArchiver;
+import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -166,6 +170,55 @@ class GroupRecoveryTest {
 
       assertThat(BackupFolder.verify(newer).problems()).isEmpty();
     }
+  }
+
+  /** A restore of the group, or an entry that is gone, has the same effect as the lost files. */
+  @Test
+  void aMomentIsNotNotedIfAGroupIsCopiedAnewBehindIt() throws IOException {
+    try (ThreeNodes nodes = new ThreeNodes(folder)) {
+      KvGroups groups = nodes.found().groups();
+      for (String name : List.of("a", "b")) {
+        String unusedLeader = groups.add(name, nodes.members(1)).awaitLeader(PATIENCE);
+      }
+      groups.route(ROUTES);
+      Path backups = folder.resolve("backups");
+      Runnable loseFilesOfB =
+          () -> {
+            groups.sharded().put(IN_B, bytes("later"));
+            Path ofB = Moment.of(backups, "b");
+            assertThat(ofB.toFile().renameTo(folder.resolve("lost").toFile())).isTrue();
+            await().atMost(PATIENCE).until(() -> Files.exists(ofB.resolve("END")));
+            groups.sharded().put(IN_B, bytes("last"));
+            long last = groups.get("b").replica().backups().applied().timestamp();
+            await()
+                .atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(
+                    () ->
+                        BackupFolder.verify(ofB).spans().stream()
+                            .anyMatch(span -> span.last() >= last));
+          };
+
+      Instant unused =
+          GroupsArchiver.once("n1", afterFirstMoment(groups.kept(), loseFilesOfB), backups);
+
+      assertThat(BackupFolder.verify(backups).problems()).isEmpty();
+    }
+  }
+
+  private static GroupsArchiver.Groups afterFirstMoment(KeptGroups groups, Runnable step) {
+    AtomicBoolean isFirst = new AtomicBoolean(true);
+    return (GroupsArchiver.Groups)
+        Proxy.newProxyInstance(
+            KeptGroups.class.getClassLoader(),
+            new Class<?>[] {GroupsArchiver.Groups.class},
+            (proxy, method, arguments) -> {
+              Object result = method.invoke(groups, arguments);
+              if (result instanceof Moment && isFirst.getAndSet(false)) {
+                step.run();
+              }
+              return result;
+            });
   }
 
   /** The routes come last: without them nothing ends the transaction before the recovery. */

@@ -62,6 +62,7 @@ public final class GroupsArchiver extends GroupsBackup {
   private static final Logger LOG = LoggerFactory.getLogger(GroupsArchiver.class);
 
   private static final long MOMENT_MILLIS = TimeUnit.MINUTES.toMillis(1);
+  private static final int MOMENT_TRIES = 3;
   private static final long AGAIN_MILLIS = 5_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final Duration LAST_MOMENT = Duration.ofSeconds(10);
@@ -239,15 +240,29 @@ public final class GroupsArchiver extends GroupsBackup {
   /* Empty if the moment has a group that is not kept yet. */
   private Optional<Instant> noteMoment(Supplier<Deadline> deadline, Cancellation cancel)
       throws IOException {
-    Instant now = Ticker.SYSTEM.now();
-    Moment moment = groups.moment(deadline.get());
-    if (!kept.containsKey("") || !kept.keySet().containsAll(moment.groups())) {
-      return Optional.empty();
+    for (int tries = 0; tries < MOMENT_TRIES; tries++) {
+      Instant now = Ticker.SYSTEM.now();
+      Moment moment = groups.moment(deadline.get());
+      if (!kept.containsKey("") || !kept.keySet().containsAll(moment.groups())) {
+        return Optional.empty();
+      } else if (awaitKept("", moment.firstTs(), deadline.get(), cancel)
+          && moment.groups().stream()
+              .allMatch(name -> awaitKept(name, moment.ts(), deadline.get(), cancel))) {
+        note(moment);
+        sources.values().forEach(source -> source.restores(now));
+        return Optional.of(CommitTimes.time(moment.ts()));
+      }
     }
-    await("", awaitApplied("", moment.firstTs(), deadline.get()), cancel);
-    for (String name : moment.groups()) {
-      await(name, awaitApplied(name, moment.ts(), deadline.get()), cancel);
-    }
+    throw new UnavailableException("each moment of all groups fell into a gap of a kept log", null);
+  }
+
+  /* False if the group was copied anew after the timestamp, which may then lie in a gap. */
+  private boolean awaitKept(String name, long ts, Deadline deadline, Cancellation cancel) {
+    await(name, awaitApplied(name, ts, deadline), cancel);
+    return Objects.requireNonNull(kept.get(name)).reachesBackTo(ts);
+  }
+
+  private void note(Moment moment) throws IOException {
     findOmitted(moment);
     progress.step();
     try {
@@ -255,9 +270,6 @@ public final class GroupsArchiver extends GroupsBackup {
     } finally {
       progress.pause();
     }
-
-    sources.values().forEach(source -> source.restores(now));
-    return Optional.of(CommitTimes.time(moment.ts()));
   }
 
   private void findOmitted(Moment moment) {

@@ -20,7 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -49,6 +48,7 @@ public final class LogArchiver extends ContinuousBackup {
   private final Worker worker;
 
   private volatile LogPosition reached = LogPosition.NONE;
+  private volatile long sinceTs; // set before a position of its run is reached
   private volatile @Nullable KvException problem;
   private volatile boolean isAbandoned;
 
@@ -100,6 +100,11 @@ public final class LogArchiver extends ContinuousBackup {
         .or(progress::stall)
         .or(regular::problem)
         .or(regular.progress()::stall);
+  }
+
+  /** Whether the commits from this timestamp up to {@link #reached} are kept without a gap. */
+  boolean reachesBackTo(long ts) {
+    return sinceTs <= ts;
   }
 
   /** A reason to stop waiting for commits to be kept. */
@@ -247,7 +252,9 @@ public final class LogArchiver extends ContinuousBackup {
     FolderOwner.checkHistory(plan, source.lineage(), source.applied());
     Optional<KeptLog.Tip> tip = KeptLog.tip(plan, stepping(() -> isAbandoned));
     if (tip.isPresent() && goesOnAt(tip.get())) {
-      regular.found(ageOfNewest(plan));
+      BackupNote newest = plan.backups().get(plan.backups().size() - 1);
+      regular.found(ageOf(newest.path()));
+      sinceTs = newest.timestamp();
       KeptLog resumed = KeptLog.resume(plan, tip.get());
       log = resumed;
       return resumed;
@@ -275,10 +282,8 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   /* A replica that starts again more often than that still gets its backups. */
-  private static long ageOfNewest(RestorePlan plan) throws IOException {
-    List<BackupNote> backups = plan.backups();
-    Path newest = backups.get(backups.size() - 1).path();
-    long millis = Ticker.SYSTEM.epochMillis() - Files.getLastModifiedTime(newest).toMillis();
+  private static long ageOf(Path backup) throws IOException {
+    long millis = Ticker.SYSTEM.epochMillis() - Files.getLastModifiedTime(backup).toMillis();
     return TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis));
   }
 
@@ -290,7 +295,9 @@ public final class LogArchiver extends ContinuousBackup {
     progress.step();
     Backup backup = Backups.write(checkpoint, folder, stepping(this::isBrokenOff));
     regular.found(0);
-    KeptLog begun = KeptLog.begin(folder, BackupNote.read(backup.path()));
+    BackupNote base = BackupNote.read(backup.path());
+    sinceTs = base.timestamp();
+    KeptLog begun = KeptLog.begin(folder, base);
     log = begun;
     return begun;
   }
