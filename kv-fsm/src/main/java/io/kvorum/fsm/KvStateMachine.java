@@ -174,6 +174,11 @@ public final class KvStateMachine extends BaseStateMachine {
     }
   }
 
+  /** Returns the clock as a timestamp. What is proposed from now on changes keys only above it. */
+  public long closeTimestamp() {
+    return clock.close();
+  }
+
   /** Counts an entry that came from a leader, or is read from the log to be applied. */
   @Override
   public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {

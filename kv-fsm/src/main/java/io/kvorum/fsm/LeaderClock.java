@@ -23,6 +23,7 @@ final class LeaderClock {
 
   private final LongSupplier epochMillis;
   private final AtomicLong last = new AtomicLong();
+  private final AtomicLong closed = new AtomicLong();
 
   LeaderClock(LongSupplier epochMillis) {
     this.epochMillis = epochMillis;
@@ -50,7 +51,12 @@ final class LeaderClock {
     long hint =
         last.updateAndGet(
             previous -> previous > now + MAX_AHEAD ? now : Math.max(previous + 1, now));
-    return Math.min(hint, command.followsTo().orElse(hint));
+    return Math.min(Math.max(hint, closed.get() + 1), command.followsTo().orElse(Long.MAX_VALUE));
+  }
+
+  /** Returns this replica's clock; all later hints are above it, but for those that only follow. */
+  long close() {
+    return closed.accumulateAndGet(epochMillis.getAsLong() << LOGICAL_BITS, Math::max);
   }
 
   private static void checkAhead(long ts, long now) {

@@ -30,6 +30,17 @@ final class LeaderClockTest {
   }
 
   @Test
+  void staysAboveWhatItHasClosedUnlessItOnlyFollows() {
+    millis.set(5_000);
+    assertThat(clock.close()).isEqualTo(5_000L << 16);
+    millis.set(3_000);
+
+    assertThat(clock.hintFor(PLAIN)).isGreaterThan(5_000L << 16);
+    assertThat(clock.hintFor(new Command(0, List.of(new Request.Clock(7, Kind.FOLLOW)))))
+        .isEqualTo(7);
+  }
+
+  @Test
   void followsAClockThatWasSetBack() {
     millis.set(5_000);
     clock.hintFor(PLAIN);

@@ -76,12 +76,16 @@ public final class Interpreter {
    * outcome for each request before that.
    */
   public List<Outcome> interpret(LogPosition position, Command command, long upTo) {
-    long hint = command.clockHint();
-    reservations.at(hint);
+    reservations.at(command.clockHint());
+    boolean follows = command.followsTo().isPresent();
+    long hint =
+        follows || command.clockHint() == 0 // no change of a key, or no leader's command
+            ? command.clockHint()
+            : Math.max(command.clockHint(), totals.ceiling().lowestFor(position.term()));
     if (!isWithin(command.requests().get(0), hint, upTo)) {
       return List.of();
     }
-    if (command.followsTo().isEmpty()) { // else the hint may be long before the leader's clock
+    if (!follows) { // else the hint may be long before the leader's clock
       totals.term(position.term(), Math.max(batch.lastCommitTs(), hint));
       due.take(Math.max(batch.lastCommitTs(), hint), record -> lookAt(record, hint));
       leases.endDue(hint);
@@ -181,7 +185,7 @@ public final class Interpreter {
       } else if (request instanceof Request.Watermark watermark) {
         return watermark(watermark.minRetainedTs(), now);
       } else if (request instanceof Request.Clock clock) {
-        return clock(clock, now);
+        return clock(clock, position.term(), now);
       } else if (request instanceof Request.RaiseLevel raise) {
         FeatureLevel.raise(batch, raise.level());
         batch.advanceTo(now);
@@ -365,13 +369,14 @@ public final class Interpreter {
     return new Outcome.Committed(now);
   }
 
-  private Outcome clock(Request.Clock clock, long now) {
+  private Outcome clock(Request.Clock clock, long term, long now) {
     InterpreterLimits.between(clock.atLeast(), 0, Long.MAX_VALUE - 1, "atLeast");
-    long then =
-        Math.max(
-            clock.atLeast(), clock.kind() == Request.Clock.Kind.OWN ? now : batch.lastCommitTs());
-    if (clock.kind() == Request.Clock.Kind.LEAP) {
-      leases.leap(now, then);
+    long then = Math.max(clock.atLeast(), clock.kind().follows() ? batch.lastCommitTs() : now);
+    switch (clock.kind()) {
+      case OWN -> totals.ceiling(Ceiling.NONE);
+      case FOLLOW -> {}
+      case LEAP -> leases.leap(now, then);
+      case CEILING -> totals.ceiling(new Ceiling(LogTime.after(then, Ceiling.AHEAD_MILLIS), term));
     }
     batch.advanceTo(then);
     return new Outcome.Committed(then);

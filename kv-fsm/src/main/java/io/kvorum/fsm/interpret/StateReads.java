@@ -83,6 +83,12 @@ public final class StateReads {
    */
   public record TwoPhases(int prepared, long lastCommitTs, long holdingsTs) {}
 
+  /** The ceiling of closed timestamps; at 0 if there is none. */
+  public static Ceiling ceiling(StoreReader store) {
+    byte[] totals = store.getRecord(RecordKeys.totals());
+    return totals == null ? Ceiling.NONE : Totals.ceiling(totals);
+  }
+
   /** How the transactions of two phases are. */
   public static TwoPhases twoPhases(StoreReader store) {
     byte[] totals = store.getRecord(RecordKeys.totals());

@@ -21,7 +21,8 @@ final class Totals {
   /** As it is without leases. */
   private static final int THIRD_BYTES = SECOND_BYTES + Long.BYTES;
 
-  private static final int LEASE_BYTES = Integer.BYTES + 2 * Long.BYTES;
+  /** As it is without a ceiling. */
+  private static final int FOURTH_BYTES = THIRD_BYTES + Integer.BYTES + 2 * Long.BYTES;
 
   private final RaftBatch batch;
   private int sessions;
@@ -33,6 +34,7 @@ final class Totals {
   private int leases;
   private long term;
   private long termTs;
+  private Ceiling ceiling = Ceiling.NONE;
   private long nextDue = Long.MAX_VALUE;
 
   Totals(RaftBatch batch) {
@@ -56,6 +58,7 @@ final class Totals {
         term = bytes.getLong();
         termTs = bytes.getLong();
       }
+      ceiling = ceiling(value);
     }
   }
 
@@ -149,6 +152,17 @@ final class Totals {
     write();
   }
 
+  Ceiling ceiling() {
+    return ceiling;
+  }
+
+  void ceiling(Ceiling next) {
+    if (!next.equals(ceiling)) {
+      ceiling = next;
+      write();
+    }
+  }
+
   void nextDue(long ts) {
     if (ts != nextDue) {
       nextDue = ts;
@@ -171,17 +185,27 @@ final class Totals {
     return record.length <= SECOND_BYTES ? 0 : ByteBuffer.wrap(record).getLong(SECOND_BYTES);
   }
 
+  /** {@link #ceiling()} of a stored record. */
+  static Ceiling ceiling(byte[] record) {
+    if (record.length <= FOURTH_BYTES) {
+      return Ceiling.NONE;
+    }
+    ByteBuffer bytes = ByteBuffer.wrap(record).position(FOURTH_BYTES);
+    return new Ceiling(bytes.getLong(), bytes.getLong());
+  }
+
   /** {@link #nextDue()} of a stored record. */
   static long nextDue(byte[] record) {
     return ByteBuffer.wrap(record).getLong(2 * Integer.BYTES);
   }
 
   private void write() {
-    boolean isThird = leases == 0;
+    boolean isFourth = ceiling.ts() == 0;
+    boolean isThird = isFourth && leases == 0;
     boolean isSecond = isThird && holdingsTs == 0;
     boolean isFirst = isSecond && unsettled == 0 && lastPhaseTwo == 0;
     ByteBuffer bytes =
-        ByteBuffer.allocate(THIRD_BYTES + LEASE_BYTES)
+        ByteBuffer.allocate(FOURTH_BYTES + 2 * Long.BYTES)
             .putInt(sessions)
             .putInt(prepared)
             .putLong(nextDue)
@@ -192,8 +216,11 @@ final class Totals {
     if (!isSecond) {
       bytes.putLong(holdingsTs);
     }
-    if (!isThird) {
-      bytes.putInt(leases).putLong(term).putLong(termTs);
+    if (!isThird) { // what the last lease has left is known only until the end of its batch
+      bytes.putInt(leases).putLong(leases == 0 ? 0 : term).putLong(leases == 0 ? 0 : termTs);
+    }
+    if (!isFourth) {
+      bytes.putLong(ceiling.ts()).putLong(ceiling.term());
     }
     batch.putRecord(RecordKeys.totals(), Arrays.copyOf(bytes.array(), bytes.position()));
   }

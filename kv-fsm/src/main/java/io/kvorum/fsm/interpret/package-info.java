@@ -16,6 +16,9 @@
  * is not the first command of a term. One that <i>leaps</i> may be far ahead of the leader's clock.
  * Leases end later by a leap of more than a second; everything else expires as the new time says.
  *
+ * <p>A {@code Clock} may also set a {@link io.kvorum.fsm.interpret.Ceiling}. A hint of another term
+ * counts as above it, unless it is 0 or its entry only follows. A plain {@code Clock} ends it.
+ *
  * <p><b>Conflicts.</b> {@code OnePhase} and {@code Prepare} are refused with {@code Conflict} if a
  * key that they write or have read, or any key of a range that they have read, has a version above
  * their start timestamp; tombstones count, so inserts, deletes and prefix deletes are found. So
@@ -210,6 +213,7 @@
  *                                         [u32 unsettled u64 lastPhaseTwo]        absent: 0
  *                                         [u64 changes with 'h']                  absent: 0
  *                                         [u32 leases u64 term u64 termTs]        absent: 0
+ *                                         [u64 ceiling u64 its term]              absent: 0
  *   'f'                                -> u8 level                    feature level; absent: 1
  *   'g'                                -> u64 done u64 target next    walk over 'v'
  *   'h'                                -> part*                       holdings; absent: every key

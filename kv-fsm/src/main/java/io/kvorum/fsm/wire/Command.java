@@ -31,7 +31,7 @@ public record Command(long clockHint, List<Request> requests) {
   public OptionalLong followsTo() {
     long highest = 0;
     for (Request request : requests) {
-      if (!(request instanceof Request.Clock clock) || clock.kind() == Request.Clock.Kind.OWN) {
+      if (!(request instanceof Request.Clock clock) || !clock.kind().follows()) {
         return OptionalLong.empty();
       }
       highest = Math.max(highest, clock.atLeast());

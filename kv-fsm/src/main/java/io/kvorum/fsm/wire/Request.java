@@ -31,7 +31,7 @@ public sealed interface Request {
   /** From this level on the history of a group has an id. */
   int HISTORY_LEVEL = 3;
 
-  /** From this level on a {@link Clock} may follow another group. */
+  /** From this level on a {@link Clock} may follow another group, or set a ceiling. */
   int FOLLOW_LEVEL = 3;
 
   /** From this level on the state machine keeps leases, and grants locks. */
@@ -377,7 +377,17 @@ public sealed interface Request {
       /** The log follows another group of its store: it goes no further than the timestamp. */
       FOLLOW,
       /** The same, however far that is ahead of the leader's clock. Only nodes may ask for it. */
-      LEAP
+      LEAP,
+      /**
+       * As {@link #OWN}, and the leader gets a ceiling a few seconds ahead: later leaders commit
+       * above it. The next clock of the kind {@link #OWN} ends the ceiling.
+       */
+      CEILING;
+
+      /** Whether the log goes to another group's time, and not to the leader's clock. */
+      public boolean follows() {
+        return this == FOLLOW || this == LEAP;
+      }
     }
 
     /** One that comes to the leader's clock, too. */

@@ -131,6 +131,7 @@ final class RequestDecoder {
               case 0 -> Request.Clock.Kind.OWN;
               case 1 -> Request.Clock.Kind.FOLLOW;
               case 2 -> Request.Clock.Kind.LEAP;
+              case 3 -> Request.Clock.Kind.CEILING;
               default -> throw new MalformedCommandException("a clock of an unknown kind", null);
             };
         yield new Request.Clock(request.getClock().getAtLeast(), kind);

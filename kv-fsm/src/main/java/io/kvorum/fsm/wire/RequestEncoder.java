@@ -87,6 +87,7 @@ final class RequestEncoder {
             case OWN -> 0;
             case FOLLOW -> 1;
             case LEAP -> 2;
+            case CEILING -> 3;
           };
       proto.setClock(ClockProto.newBuilder().setAtLeast(clock.atLeast()).setKind(kind));
     } else if (inner instanceof Request.Lease lease) {

@@ -50,6 +50,8 @@ record ModelCheck(String found, boolean deeper, String output) {
           "Newcomers.tla",
           "groups",
           "Groups.tla",
+          "closed",
+          "Closed.tla",
           "moves",
           "Moves.tla");
 

@@ -113,6 +113,8 @@ final class ModelsTest {
         .contains("groups_wrong_forgets_early.cfg", "groups_wrong_reads_apart.cfg")
         .contains("groups_snapshot.cfg", "groups_wrong_does_not_validate.cfg")
         .contains("groups_expiry.cfg", "groups_wrong_shows_first.cfg")
+        .contains("closed_two.cfg", "closed_something_happens.cfg")
+        .contains("closed_wrong_ignores_ceiling.cfg", "closed_wrong_closes_while_writing.cfg")
         .contains("moves_two.cfg", "moves_something_happens.cfg")
         .contains("moves_wrong_takes_ungiven.cfg", "moves_wrong_earlier_takes.cfg")
         .contains("moves_wrong_reopens_given.cfg", "moves_wrong_forgets_attempt.cfg");

@@ -148,6 +148,7 @@ class AccessTest {
             new Request.Once(1, 1, 0, new Request.Routes(0, KEY)),
             new Request.RaiseLevel(3),
             new Request.Clock(1, Request.Clock.Kind.LEAP),
+            new Request.Clock(0, Request.Clock.Kind.CEILING),
             new Request.Staged(1, 1, true),
             new Request.Received(1, List.of(Mutation.delete(KEY))),
             new Request.FinishUpload(1, KEY, 1, 1, 0, 0, 0, 1))) {

@@ -13,8 +13,8 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * Asks the leader of a group to hold up its writes for a moment, see {@link WriteBarrier}.
- * Thread-safe; never blocks.
+ * Asks the leader of a group to keep its writes back: for a moment, see {@link WriteBarrier}, or
+ * from all timestamps up to now. Thread-safe; never blocks.
  */
 public final class BarrierCalls {
 
@@ -23,6 +23,9 @@ public final class BarrierCalls {
 
   /** Longer than the leader may take to answer. */
   private static final long ANSWER_MILLIS = 3_000;
+
+  /** After so long an entry is the better way: it finds a new leader by itself. */
+  private static final long CLOSE_MILLIS = 1_000;
 
   private final Supplier<String> leaders;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
@@ -76,6 +79,19 @@ public final class BarrierCalls {
   /** Lets the writes go on. Fails unless they were held up until now. */
   public CompletableFuture<Void> resume(Pause pause) {
     return tell(pause, 0);
+  }
+
+  /** Has the leader close the timestamps up to its clock. Fails while it writes. */
+  public CompletableFuture<PeerAnswer.Closed> closeTimestamp() {
+    String leader = leaders.get();
+    return ask(leader, new PeerRequest.CloseTimestamp(), CLOSE_MILLIS)
+        .thenApply(
+            answer -> {
+              if (answer instanceof PeerAnswer.Closed closed) {
+                return closed;
+              }
+              throw refused(leader, answer);
+            });
   }
 
   private CompletableFuture<Void> tell(Pause pause, long after) {

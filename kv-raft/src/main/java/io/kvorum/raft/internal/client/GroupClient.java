@@ -83,7 +83,7 @@ public interface GroupClient {
    */
   CompletableFuture<Reply> urgently(Request request, Deadline deadline);
 
-  /** Holds up the writes of the group for moments. */
+  /** Has the leader keep the writes of the group back. */
   BarrierCalls pauses();
 
   /** Its members by name, and how each of them does; may wait for another node. */

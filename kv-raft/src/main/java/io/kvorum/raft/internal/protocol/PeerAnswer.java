@@ -166,6 +166,20 @@ public sealed interface PeerAnswer {
   }
 
   /**
+   * No entry changes a key, or which keys the group holds, above one timestamp and up to another.
+   * That stays true for ever.
+   *
+   * @param lastCommitTs the log has come to it
+   */
+  record Closed(long lastCommitTs, long closedTs) implements PeerAnswer {
+
+    /** How far a reader has got that has read all commits up to a timestamp. */
+    public long extend(long readTs) {
+      return readTs < lastCommitTs ? readTs : Math.max(readTs, closedTs);
+    }
+  }
+
+  /**
    * What each group says to its heartbeat, in the same order.
    *
    * @param replies each as Ratis writes it; empty when there is none

@@ -146,6 +146,12 @@ public sealed interface PeerRequest {
   record Resume(long number, long after) implements PeerRequest {}
 
   /**
+   * You lead: up to which timestamp will nothing more commit? Answered with {@link
+   * PeerAnswer.Closed} or {@link PeerAnswer.Refused}.
+   */
+  record CloseTimestamp() implements PeerRequest {}
+
+  /**
    * About turns of transactions on a contended key. Answered with {@link PeerAnswer.Done}, by
    * versions 0.1 and 0.2 with {@link Refusal#INVALID}.
    *

@@ -115,6 +115,8 @@ public final class Wire {
       proto.setRemoveMember(true).setMember(remove.id()).setTimeoutMillis(remove.timeoutMillis());
     } else if (request instanceof PeerRequest.Digest digest) {
       proto.setDigest(digest.window());
+    } else if (request instanceof PeerRequest.CloseTimestamp) {
+      proto.setCloseTimestamp(true);
     } else if (request instanceof PeerRequest.Pause pause) {
       proto.setPause(true).setTimeoutMillis(pause.silenceMillis());
     } else if (request instanceof PeerRequest.Resume resume) {
@@ -169,6 +171,7 @@ public final class Wire {
           new PeerRequest.AddMember(member, name(proto.getAddress()), millis, proto.getAsLearner());
       case REMOVE_MEMBER -> new PeerRequest.RemoveMember(member, millis);
       case DIGEST -> new PeerRequest.Digest(proto.getDigest());
+      case CLOSE_TIMESTAMP -> new PeerRequest.CloseTimestamp();
       case PAUSE -> new PeerRequest.Pause(millis);
       case RESUME ->
           new PeerRequest.Resume(proto.getResume().getFirst(), proto.getResume().getSecond());
@@ -258,6 +261,8 @@ public final class Wire {
       proto.setCondition(ResultProto.newBuilder().putAllFacts(condition.facts()));
     } else if (answer instanceof PeerAnswer.Digest digest) {
       proto.setDigest(digest.checksum());
+    } else if (answer instanceof PeerAnswer.Closed closed) {
+      proto.setClosed(Protos.pair(closed.lastCommitTs(), closed.closedTs()));
     } else if (answer instanceof PeerAnswer.Paused paused) {
       PausedProto.Builder pause =
           PausedProto.newBuilder()
@@ -323,6 +328,8 @@ public final class Wire {
       case MEMBERS -> members(proto.getMembers());
       case CONDITION -> new PeerAnswer.Condition(proto.getCondition().getFactsMap());
       case DIGEST -> new PeerAnswer.Digest(proto.getDigest());
+      case CLOSED ->
+          new PeerAnswer.Closed(proto.getClosed().getFirst(), proto.getClosed().getSecond());
       case PAUSED ->
           new PeerAnswer.Paused(
               proto.getPaused().getNumber(),

@@ -357,7 +357,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
     @Override
     public List<Share> after(long ts) {
-      return List.of(new Share("", commits(), ts, RemoteGroup.this::lastCommitTs));
+      return List.of(new Share("", commits(), ts, RemoteGroup.this::lastCommitTs, read -> read));
     }
 
     @Override

@@ -41,11 +41,13 @@ public final class Leadership {
   private final GroupServer server;
   private final PeerLinks links;
   private final ReadIndexes reads;
+  private final ClosedTimestamps closed;
 
-  Leadership(GroupServer server, PeerLinks links, ReadIndexes reads) {
+  Leadership(GroupServer server, PeerLinks links, ReadIndexes reads, ClosedTimestamps closed) {
     this.server = server;
     this.links = links;
     this.reads = reads;
+    this.closed = closed;
   }
 
   /** Moves it to a peer, from whichever replica leads; see {@link KvNode#transferLeadership}. */
@@ -200,6 +202,11 @@ public final class Leadership {
     if (behind > MOST_BEHIND) {
       return refused(to + " is " + behind + " entries behind the leader");
     }
+    return closed.handOver(
+        deadline.atMost(server.electionMaxMillis() / 4), () -> moveNow(to, deadline));
+  }
+
+  private CompletableFuture<Void> moveNow(String to, Deadline deadline) {
     reads.handingOver();
     long millis = Math.max(1, deadline.atMost(server.electionMaxMillis()).remainingMillis());
     return Ticker.SYSTEM

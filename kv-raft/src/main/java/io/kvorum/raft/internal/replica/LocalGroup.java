@@ -117,7 +117,7 @@ public record LocalGroup(Replica replica) implements GroupClient {
 
   @Override
   public BarrierCalls pauses() {
-    return replica.pauses().calls();
+    return replica.barriers();
   }
 
   @Override

@@ -34,8 +34,9 @@ record PeerHandlers(
     dispatcher.on(PeerRequest.Submit.class, this::submit);
     dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
     dispatcher.on(PeerRequest.Turn.class, submitter.turns()::answer);
-    dispatcher.on(PeerRequest.Pause.class, replica.pauses()::answer);
-    dispatcher.on(PeerRequest.Resume.class, replica.pauses()::answer);
+    dispatcher.on(PeerRequest.Pause.class, replica::keepBack);
+    dispatcher.on(PeerRequest.Resume.class, replica::keepBack);
+    dispatcher.on(PeerRequest.CloseTimestamp.class, replica::keepBack);
     dispatcher.on(PeerRequest.StoreBlob.class, blobs::answer);
     dispatcher.on(PeerRequest.FetchBlob.class, blobs::answer);
     dispatcher.on(PeerRequest.HoldsBlobs.class, groupBlobs::answer);

@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.backup.BackupSource;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.blob.BlobSource;
+import io.kvorum.raft.internal.client.BarrierCalls;
 import io.kvorum.raft.internal.client.GroupOutcomes;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
@@ -121,6 +122,7 @@ public final class Replica {
   private final ServerStop stop;
   private final Opened opened;
   private final WriteBarrier pauses;
+  private final ClosedTimestamps closed;
   private final Maintenance maintenance;
   private final VotingEligibility eligibility;
   private final EligibilityCheck eligibilityCheck;
@@ -173,9 +175,10 @@ public final class Replica {
     this.host = host;
     this.server = seat.server();
     this.links = seat.links();
+    this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
     this.submitter =
         new Submitter(
-            settings.route().apply(LeaderRoute.of(server, links)),
+            settings.route().apply(LeaderRoute.of(server, closed::propose, links)),
             scheduler,
             new ReserveGate(host.reserve(), StoreFiles.of(state.store())::bytesOf),
             settings.maxRequests(),
@@ -198,7 +201,7 @@ public final class Replica {
             reads, state.applied(), new ForkCheck(state.store()), scheduler, serving::refusal);
     this.watches =
         new Watches(host.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
-    this.leadership = new Leadership(server, links, reads);
+    this.leadership = new Leadership(server, links, reads, closed);
     this.disk = ReplicaDisk.of(host, state, seat, submitter, leadership);
     this.membership =
         new Membership(
@@ -240,8 +243,7 @@ public final class Replica {
             state.observation(),
             settings.skipped());
     this.kv = router.client(router, settings.requestTimeout());
-    this.pauses =
-        new WriteBarrier(server, links, submitter, state.store(), state.applied(), scheduler);
+    this.pauses = new WriteBarrier(server, submitter, state.store(), state.applied(), scheduler);
     this.maintenance =
         new Maintenance(
             server,
@@ -508,9 +510,21 @@ public final class Replica {
     return submitter.urgent(Commands.of(request), deadline);
   }
 
-  /** Holds up the writes of the group for moments. */
-  public WriteBarrier pauses() {
-    return pauses;
+  private CompletableFuture<Reply> urgentlyHere(Request request, Deadline deadline) {
+    return submitter.urgentHere(Commands.of(request), deadline);
+  }
+
+  /** Has the leader keep the writes of the group back, wherever it is. */
+  BarrierCalls barriers() {
+    return new BarrierCalls(
+        () -> server.leader().orElse(server.self()),
+        (leader, request) ->
+            leader.equals(server.self()) ? keepBack(request) : links.ask(leader, request));
+  }
+
+  /** Answers those calls as the leader. */
+  CompletableFuture<PeerAnswer> keepBack(PeerRequest request) {
+    return request instanceof PeerRequest.CloseTimestamp ? closed.answer() : pauses.answer(request);
   }
 
   /** The id of the leader that this replica knows; empty while it knows none. */

@@ -15,7 +15,6 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.read.AppliedWaiters;
-import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -47,7 +46,6 @@ public final class WriteBarrier {
   private static final Duration STEP = Duration.ofSeconds(2);
 
   private final GroupServer server;
-  private final PeerLinks links;
   private final Submitter submitter;
   private final CheckpointableStore store;
   private final AppliedWaiters applied;
@@ -77,28 +75,16 @@ public final class WriteBarrier {
 
   WriteBarrier(
       GroupServer server,
-      PeerLinks links,
       Submitter submitter,
       CheckpointableStore store,
       AppliedWaiters applied,
       Scheduler scheduler) {
     this.server = server;
-    this.links = links;
     this.submitter = submitter;
     this.store = store;
     this.applied = applied;
     this.scheduler = scheduler;
   }
-
-  /** Has the leader hold up the writes, wherever it is. */
-  public BarrierCalls calls() {
-    return new BarrierCalls(
-        () -> server.leader().orElse(server.self()),
-        (leader, request) ->
-            leader.equals(server.self()) ? answer(request) : links.ask(leader, request));
-  }
-
-  // ---- the leader ----------------------------------------------------------------------------
 
   /** Answers {@link PeerRequest.Pause} and {@link PeerRequest.Resume}. */
   CompletableFuture<PeerAnswer> answer(PeerRequest request) {

@@ -50,6 +50,8 @@ record Authorization(Identities members, Identities nodes) {
       return true; // by these a replica learns that it was removed
     } else if (request instanceof PeerRequest.Clock || request instanceof PeerRequest.FetchBlob) {
       return sender.may(Right.READ) || sender.may(Right.JOIN); // a newcomer catches up by them
+    } else if (request instanceof PeerRequest.CloseTimestamp) {
+      return sender.may(Right.READ); // it names no time
     } else if (request instanceof PeerRequest.AddMember add) {
       return sender.may(Right.ADMIN) || sender.mayJoinAt(add.address());
     } else if (request instanceof PeerRequest.RemoveMember
@@ -108,7 +110,7 @@ record Authorization(Identities members, Identities nodes) {
       // A read or a watch of several groups lets the time of a quiet one pass. A reader names no
       // time: it has a member follow, which asks the other groups first.
       return sender.may(Right.WRITE)
-          ? clock.kind() != Request.Clock.Kind.LEAP
+          ? clock.kind() == Request.Clock.Kind.OWN || clock.kind() == Request.Clock.Kind.FOLLOW
           : clock.kind() == Request.Clock.Kind.OWN && clock.atLeast() == 0;
     }
     return sender.may(Right.WRITE)

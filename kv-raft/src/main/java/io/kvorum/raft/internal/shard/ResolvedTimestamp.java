@@ -1,45 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.shard;
 
+import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How far all groups have come: nothing commits below it any more. A group that is idle stands
- * still, so its log is asked to let time pass when somebody waits for more and another group has
- * it.
+ * How far the groups of one watch have come: nothing commits below it any more. The log of an idle
+ * group stands still. So when somebody waits for more and another group has it, the leader is asked
+ * to close the timestamp; if it cannot, the log is pushed there. Thread-safe; never blocks.
  */
 final class ResolvedTimestamp {
 
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private final List<Shard> shards;
   private final TimestampPush pushes;
   private final Scheduler scheduler;
 
-  ResolvedTimestamp(List<Shard> shards, TimestampPush pushes, Scheduler scheduler) {
-    this.shards = shards;
+  /** By group. Noted once its last commit can be read here, and with it which keys it holds. */
+  private final Map<String, PeerAnswer.Closed> closed = new ConcurrentHashMap<>();
+
+  ResolvedTimestamp(TimestampPush pushes, Scheduler scheduler) {
     this.pushes = pushes;
     this.scheduler = scheduler;
   }
 
-  long reached() {
-    return shards.stream().mapToLong(Shard::lastCommitTs).min().orElse(0);
+  /** Up to where a group will have no commit above a timestamp. */
+  long quietTo(String group, long ts) {
+    PeerAnswer.Closed known = closed.get(group);
+    return known == null ? ts : known.extend(ts);
   }
 
-  /** Completes once all groups have come to a timestamp. */
-  CompletableFuture<Long> whenReached(long ts) {
-    List<CompletableFuture<Long>> each =
-        shards.stream().map(shard -> shard.access().awaitTimestamp(ts)).toList();
-    CompletableFuture<?>[] all = each.toArray(CompletableFuture<?>[]::new);
-    CompletableFuture<Long> reached = CompletableFuture.allOf(all).thenApply(done -> reached());
-    for (CompletableFuture<Long> one : each) {
+  /** Completes once one group has come to a timestamp, and all others have, or have closed it. */
+  CompletableFuture<Long> whenReached(List<Shard> shards, long ts) {
+    Map<Shard, CompletableFuture<Long>> each = new HashMap<>();
+    shards.forEach(shard -> each.put(shard, shard.access().awaitTimestamp(ts)));
+    CompletableFuture<?>[] all = each.values().toArray(CompletableFuture<?>[]::new);
+    CompletableFuture<Long> reached = CompletableFuture.allOf(all).thenApply(done -> ts);
+    for (CompletableFuture<Long> one : each.values()) {
       CompletableFuture<Long> unusedOne =
           one.whenComplete(
               (value, error) -> {
@@ -50,23 +57,49 @@ final class ResolvedTimestamp {
     }
     CompletableFuture<Void> unused =
         CompletableFuture.anyOf(all)
-            .thenRun(() -> scheduler.later(PATIENCE_NANOS, () -> hurry(reached, ts)));
+            .thenRun(() -> scheduler.later(PATIENCE_NANOS, () -> hurry(each, ts)));
     CompletableFuture<Long> unusedEnd =
-        reached.whenComplete((value, error) -> each.forEach(one -> one.cancel(false)));
+        reached.whenComplete((value, error) -> each.values().forEach(one -> one.cancel(false)));
     return reached;
   }
 
-  private void hurry(CompletableFuture<Long> reached, long ts) {
-    if (reached.isDone()) {
+  private void hurry(Map<Shard, CompletableFuture<Long>> each, long ts) {
+    if (each.values().stream().allMatch(CompletableFuture::isDone)) {
       return;
     }
     // To the highest, so that one entry serves all commits that have come meanwhile.
-    long highest = shards.stream().mapToLong(Shard::lastCommitTs).reduce(ts, Math::max);
-    for (Shard shard : shards) {
-      if (shard.lastCommitTs() < ts) {
-        Object unused = pushes.push(shard.access(), highest, Deadline.after(TIMEOUT));
-      }
+    long highest = each.keySet().stream().mapToLong(Shard::lastCommitTs).reduce(ts, Math::max);
+    each.forEach(
+        (shard, wait) -> {
+          if (!wait.isDone()) {
+            Object unused =
+                CompletableFuture.completedFuture(shard)
+                    .thenCompose(same -> same.access().pauses().closeTimestamp())
+                    .handle((told, error) -> told != null && take(shard, told, ts, wait))
+                    .thenCompose(
+                        isClosed ->
+                            isClosed || wait.isDone()
+                                ? CompletableFuture.completedFuture(true)
+                                : pushes.push(shard.access(), highest, Deadline.after(TIMEOUT)));
+          }
+        });
+    scheduler.later(TIMEOUT.toNanos(), () -> hurry(each, ts));
+  }
+
+  /* False if the leader's clock is behind the timestamp. */
+  private boolean take(Shard shard, PeerAnswer.Closed told, long ts, CompletableFuture<Long> wait) {
+    if (told.extend(told.lastCommitTs()) < ts) {
+      return false;
     }
-    scheduler.later(TIMEOUT.toNanos(), () -> hurry(reached, ts));
+    CompletableFuture<Long> readable = shard.access().awaitTimestamp(told.lastCommitTs());
+    CompletableFuture<Void> unused =
+        readable.thenRun(
+            () -> {
+              closed.merge(
+                  shard.name(), told, (old, next) -> old.closedTs() > next.closedTs() ? old : next);
+              wait.complete(ts);
+            });
+    CompletableFuture<Long> unusedEnd = wait.whenComplete((value, error) -> readable.cancel(false));
+    return true;
   }
 }

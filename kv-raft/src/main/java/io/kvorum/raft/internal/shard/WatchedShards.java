@@ -25,6 +25,7 @@ final class WatchedShards implements WatchedGroups {
 
   private final Shards shards;
   private final KeyRange range;
+  private final ResolvedTimestamp resolved;
   private List<Shard> watched = List.of();
   private List<Long> stamps = List.of();
   private long checkedVersion; // of the routes that the groups had at these stamps; 0: none
@@ -33,6 +34,7 @@ final class WatchedShards implements WatchedGroups {
   WatchedShards(Shards shards, KeyRange range) {
     this.shards = shards;
     this.range = range;
+    this.resolved = new ResolvedTimestamp(shards.pushes(), shards.scheduler());
   }
 
   @Override
@@ -46,7 +48,13 @@ final class WatchedShards implements WatchedGroups {
             (group, afterTs) -> {
               Shard shard = shards.get(group);
               writers.add(shard);
-              shares.add(new Share(group, shard.access().commits(), afterTs, shard::lastCommitTs));
+              shares.add(
+                  new Share(
+                      group,
+                      shard.access().commits(),
+                      afterTs,
+                      shard::lastCommitTs,
+                      read -> resolved.quietTo(group, read)));
             });
     // Each look may be a message. If the groups have changed since the last, areComplete tells.
     boolean isKnown =
@@ -129,7 +137,7 @@ final class WatchedShards implements WatchedGroups {
   @Override
   public CompletableFuture<Long> whenReached(long ts) {
     if (!watched.isEmpty()) {
-      return new ResolvedTimestamp(watched, shards.pushes(), shards.scheduler()).whenReached(ts);
+      return resolved.whenReached(watched, ts);
     }
     CompletableFuture<Long> pause = new CompletableFuture<>();
     shards.scheduler().later(PAUSE_NANOS, () -> pause.complete(ts));

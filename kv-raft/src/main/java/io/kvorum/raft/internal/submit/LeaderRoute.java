@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.ratis.protocol.RaftClientReply;
 
 /** The ways into the log, as a replica has them. Any thread; no method blocks or throws. */
@@ -38,8 +39,11 @@ public interface LeaderRoute {
     return Set.of();
   }
 
-  /** The replica's own Raft server, and its connections to the others. */
-  static LeaderRoute of(GroupServer server, PeerLinks peers) {
+  /** The replica's own Raft server, the way into its log, and its connections to the others. */
+  static LeaderRoute of(
+      GroupServer server,
+      Function<ProposalGate, CompletableFuture<RaftClientReply>> log,
+      PeerLinks peers) {
     return new LeaderRoute() {
       @Override
       public String self() {
@@ -58,7 +62,7 @@ public interface LeaderRoute {
 
       @Override
       public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
-        return server.propose(command);
+        return log.apply(command);
       }
 
       @Override

@@ -19,18 +19,23 @@ final class MergedReader implements CommitReader {
 
   /** A group's own reader, and its next event. */
   private static final class Source {
-    final String group;
+    final WatchedGroups.Share share;
     final CommitReader reader;
     @Nullable CommitEvent next;
 
-    Source(String group, CommitReader reader) {
-      this.group = group;
+    Source(WatchedGroups.Share share, CommitReader reader) {
+      this.share = share;
       this.reader = reader;
     }
 
     /* Everything of the group up to here is known: it is the next event, or was handed out. */
     long knownTo() {
       return next == null ? reader.position() : next.commitTs();
+    }
+
+    /* The same with the timestamps that the group has closed. */
+    long closedTo() {
+      return next == null ? share.quietTo().applyAsLong(reader.position()) : next.commitTs();
     }
   }
 
@@ -71,12 +76,16 @@ final class MergedReader implements CommitReader {
         source.next = source.reader.next(wanted);
       }
     }
+    // The position is always a timestamp that one of the logs has come to: callers read at it.
+    long known =
+        Math.min(
+            sources.stream().mapToLong(Source::closedTo).min().orElse(position),
+            sources.stream().mapToLong(Source::knownTo).max().orElse(position));
     heldBack = 0;
     if (!groups.areComplete()) { // after the pages: what they lack was committed later
       release();
       return null;
     }
-    long known = sources.stream().mapToLong(Source::knownTo).min().orElse(position);
     List<Change> changes = new ArrayList<>();
     for (Source source : sources) {
       CommitEvent event = source.next;
@@ -86,7 +95,9 @@ final class MergedReader implements CommitReader {
       } else if (event != null) {
         heldBack = heldBack == 0 ? event.commitTs() : Math.min(heldBack, event.commitTs());
       }
-      read.put(source.group, source.next == null ? source.reader.position() : source.knownTo() - 1);
+      read.put(
+          source.share.group(),
+          source.next == null ? source.reader.position() : source.knownTo() - 1);
     }
     position = Math.max(position, known);
     return changes.isEmpty() ? null : new CommitEvent(known, changes);
@@ -103,8 +114,7 @@ final class MergedReader implements CommitReader {
   private Source open(WatchedGroups.Share share) {
     long checked = share.afterTs() == startTs ? startTs : 0;
     long afterTs = Math.max(share.afterTs(), read.getOrDefault(share.group(), 0L));
-    return new Source(
-        share.group(), share.commits().open(range, afterTs, checked, share.reached()));
+    return new Source(share, share.commits().open(range, afterTs, checked, share.reached()));
   }
 
   /** Whether a group must come further before anything can be handed out. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /** The groups in which a range is watched. They may change while it is. For one watch. */
 public interface WatchedGroups {
@@ -14,8 +15,14 @@ public interface WatchedGroups {
    *
    * @param afterTs after this timestamp it may have commits for the watch
    * @param reached a timestamp that it has come to for certain
+   * @param quietTo tells up to where it will have no commit above a timestamp
    */
-  record Share(String group, CommitSource commits, long afterTs, LongSupplier reached) {}
+  record Share(
+      String group,
+      CommitSource commits,
+      long afterTs,
+      LongSupplier reached,
+      LongUnaryOperator quietTo) {}
 
   /**
    * The shares of all groups that may have commits of the range above a timestamp; empty if that
