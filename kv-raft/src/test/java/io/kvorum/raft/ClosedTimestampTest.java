@@ -6,15 +6,20 @@ import static io.kvorum.raft.ThreeNodes.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.interpret.Ceiling;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.replica.LocalGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import java.io.IOException;
@@ -90,6 +95,38 @@ class ClosedTimestampTest {
               told ->
                   assertThat(commits.tailSet(told.lastCommitTs(), false))
                       .allMatch(ts -> ts > told.closedTs()));
+    }
+  }
+
+  /** An entry that passed beside it could land in what was closed, or leap to a ceiling. */
+  @Test
+  void everyProposalComesByTheClosedTimestamps() {
+    JavaClasses classes =
+        new ClassFileImporter()
+            .withImportOption(new ImportOption.DoNotIncludeTests())
+            .importPackages("io.kvorum.raft");
+
+    assertThat(
+            classes
+                .get(GroupServer.class)
+                .getMethod("propose", ProposalGate.class)
+                .getAccessesToSelf())
+        .extracting(access -> access.getOriginOwner().getSimpleName())
+        .containsOnly("ClosedTimestamps");
+  }
+
+  @Test
+  void nothingIsClosedAtAnExpiryThatReadsDoNotShowYet() {
+    try (KvNode node = KvNode.open(dir)) {
+      Replica replica = atLevel(node);
+      for (int i = 0; i < 10; i++) {
+        long expiry = LogTime.after(node.kv().put(KEY, KEY, Duration.ofMillis(50)).timestamp(), 50);
+        while (replica.state().applied().lastCommitTs() < expiry) {
+          tryClose(replica)
+              .filter(told -> told.lastCommitTs() < expiry)
+              .ifPresent(told -> assertThat(told.closedTs()).isLessThan(expiry));
+        }
+      }
     }
   }
 

@@ -172,7 +172,10 @@ final class RestorePlan {
       return !isStopped;
     }
 
-    /* Exact at a noted end. Elsewhere it may be some ticks high: a refused request takes none. */
+    /*
+     * Exact at a noted end. Elsewhere it may be some ticks high: a refused request takes none. It is
+     * low while a leader whose clock is behind commits above the ceiling of an earlier one.
+     */
     private long timestampAfter(LogReplay.Entry entry) {
       long ts = timestamp;
       ByteString bytes = entry.command();

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.maintenance;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -16,6 +17,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.ratis.protocol.RaftClientReply;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +40,7 @@ public final class Maintenance implements AutoCloseable {
   private static final long PROPOSAL_SECONDS = 60;
 
   private final GroupServer server;
+  private final Function<ProposalGate, CompletableFuture<RaftClientReply>> log;
   private final GroupClock clock;
   private final ClockQuestions clocks;
   private final MaintenancePlan due;
@@ -51,17 +55,20 @@ public final class Maintenance implements AutoCloseable {
   private long nextRaise;
 
   /**
+   * @param log proposes a command on this replica
    * @param retention how long old versions can be read
    * @param failed told when the store fails under it; the thread has ended then
    */
   public Maintenance(
       GroupServer server,
+      Function<ProposalGate, CompletableFuture<RaftClientReply>> log,
       PeerLinks links,
       CheckpointableStore store,
       GroupClock clock,
       Duration retention,
       Consumer<Throwable> failed) {
     this.server = server;
+    this.log = log;
     this.clock = clock;
     this.clocks = new ClockQuestions(clock, server::others, links::ask);
     this.due = new MaintenancePlan(store, retention.toMillis());
@@ -141,7 +148,7 @@ public final class Maintenance implements AutoCloseable {
     proposal =
         Ticker.SYSTEM
             .orTimeout(
-                server.propose(new MaintenanceCommand(Commands.of(request))),
+                log.apply(new MaintenanceCommand(Commands.of(request))),
                 PROPOSAL_SECONDS,
                 TimeUnit.SECONDS)
             .handle(

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants: (1) a timestamp is closed only while nothing is proposed and the whole log is
  * applied; later proposals of this replica get higher hints. (2) It is not above the {@link
  * Ceiling} of this term, so later leaders commit above it, and nobody has to confirm that this one
- * still leads.
+ * still leads. (3) It is below the next expiry, which a mirror must not show before a read does.
  */
 final class ClosedTimestamps {
 
@@ -145,7 +145,9 @@ final class ClosedTimestamps {
     } else if (ceiling.term() != term || !server.isElected() || server.term() != term) {
       return new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this replica has no ceiling");
     }
-    return new PeerAnswer.Closed(applied.timestamp(), Math.min(now, ceiling.ts()));
+    long expiry = state.store().nextGarbageTs(applied.timestamp()).orElse(Long.MAX_VALUE);
+    return new PeerAnswer.Closed(
+        applied.timestamp(), Math.min(Math.min(now, ceiling.ts()), expiry - 1));
   }
 
   /** Ends the ceiling before leadership moves, so that the successor need not wait for it. */

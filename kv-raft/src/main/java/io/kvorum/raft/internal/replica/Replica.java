@@ -247,6 +247,7 @@ public final class Replica {
     this.maintenance =
         new Maintenance(
             server,
+            closed::propose,
             links,
             state.store(),
             state.clock(),
