@@ -168,7 +168,7 @@ class ClosedTimestampTest {
             nodes.start(
                 nodes
                     .described(number)
-                    .electionTimeout(Duration.ofSeconds(2), Duration.ofSeconds(8))
+                    .electionTimeout(Duration.ofSeconds(4), Duration.ofSeconds(8))
                     .group(nodes.members(3))));
       }
       all.get(0).transferLeadership("n1", PATIENCE);
@@ -271,6 +271,7 @@ class ClosedTimestampTest {
   }
 
   private static Optional<PeerAnswer.Closed> tryClose(Replica replica) {
+    LockSupport.parkNanos(100_000); // callers loop
     return new LocalGroup(replica)
         .pauses()
         .closeTimestamp()
