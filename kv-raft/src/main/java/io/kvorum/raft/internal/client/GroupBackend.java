@@ -50,8 +50,7 @@ public final class GroupBackend
   /**
    * {@inheritDoc}
    *
-   * <p>A follower that keeps up asks nobody either. It waits only for what its own callers have
-   * written, because they are the most likely to read that.
+   * <p>A follower that keeps up asks nobody either.
    */
   @Override
   public CompletableFuture<Snapshot> beginFirst(Deadline deadline) {
@@ -59,10 +58,7 @@ public final class GroupBackend
       return begin(deadline);
     }
     group.serving().check();
-    return group
-        .timestamps()
-        .find(ReadOptions.atLeast(writes.lastOwnCommitTs()), deadline)
-        .thenApply(readTs -> new Snapshot(readTs, false));
+    return group.unconfirmedTimestamp(deadline).thenApply(readTs -> new Snapshot(readTs, false));
   }
 
   @Override

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.client;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.ReadOptions;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
@@ -63,6 +64,14 @@ public interface GroupClient {
   /** Whether a replica of this node has a leader, which is another one, and keeps up with it. */
   default boolean followsClosely() {
     return false;
+  }
+
+  /**
+   * Where the first run of a transaction reads if this node follows closely. It waits only for what
+   * the node's own callers have written, because they are the most likely to read that.
+   */
+  default CompletableFuture<Long> unconfirmedTimestamp(Deadline deadline) {
+    return timestamps().find(ReadOptions.atLeast(writes().lastOwnCommitTs()), deadline);
   }
 
   /** Whether its store is on this node, so that no read of it waits for the network. */

@@ -236,8 +236,13 @@ public final class GroupWrites {
 
   private Commit committed(Reply reply) {
     Commit commit = WriteResults.commit(reply.position(), reply.outcomes().get(0));
-    long unused = lastOwnCommitTs.accumulateAndGet(commit.timestamp(), Math::max);
+    noteOwn(commit.timestamp());
     return commit;
+  }
+
+  /** A write that was submitted here has committed. */
+  public void noteOwn(long commitTs) {
+    long unused = lastOwnCommitTs.accumulateAndGet(commitTs, Math::max);
   }
 
   /** The newest commit of a plain write or a transaction that was submitted here; 0: none. */

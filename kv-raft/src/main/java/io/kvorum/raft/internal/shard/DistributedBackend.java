@@ -61,8 +61,15 @@ final class DistributedBackend
    * @param cut the timestamp that it reads at in all groups; 0: the newest in each
    * @param timestamps at which it reads some of the groups
    * @param confirmed the keys of which these timestamps show one moment of the call
+   * @param isFirst whether it is the first run, in which a follower that keeps up asks nobody
    */
-  record Start(RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed) {
+  record Start(
+      RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed, boolean isFirst) {
+
+    Start(RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed) {
+      this(table, cut, timestamps, confirmed, false);
+    }
+
     Start(RouteTable table, long cut) {
       this(table, cut, Map.of(), KeySet.NONE);
     }
@@ -71,6 +78,12 @@ final class DistributedBackend
   @Override
   public CompletableFuture<Start> begin(Deadline deadline) {
     return CompletableFuture.completedFuture(new Start(shards.table(), 0));
+  }
+
+  @Override
+  public CompletableFuture<Start> beginFirst(Deadline deadline) {
+    return CompletableFuture.completedFuture(
+        new Start(shards.table(), 0, Map.of(), KeySet.NONE, true));
   }
 
   @Override
@@ -110,6 +123,9 @@ final class DistributedBackend
         return Snapshots.of(start.timestamps(), group);
       } else if (shard.access().isLedHere()) {
         return shard.lastCommitTs();
+      } else if (start.isFirst() && shard.access().followsClosely()) {
+        return Waiting.until(
+            deadline, shard.access().unconfirmedTimestamp(deadline), UnavailableException::new);
       }
       confirmed.add(group);
       return newest(shard, deadline);

@@ -368,10 +368,17 @@ final class TwoPhaseCommit {
   private CompletableFuture<Commit> tellParticipants(Commit decided) {
     Deadline settle =
         deadline.remainingNanos() > SETTLE.toNanos() ? deadline : Deadline.after(SETTLE);
+    coordinator.writes().noteOwn(decided.timestamp());
     List<CompletableFuture<Long>> told = new ArrayList<>();
     CompletableFuture<Long> highest = CompletableFuture.completedFuture(decided.timestamp());
     for (Shard shard : participants) {
-      CompletableFuture<Long> committed = LockResolver.tell(shard.access(), id, true, settle);
+      CompletableFuture<Long> committed =
+          LockResolver.tell(shard.access(), id, true, settle)
+              .thenApply(
+                  ts -> {
+                    shard.writes().noteOwn(ts);
+                    return ts;
+                  });
       told.add(committed);
       if (!partOf(shard).writesNothing()) {
         highest = highest.thenCombine(committed, Math::max);
