@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -63,6 +64,10 @@ class ShardedHistoryTest {
 
   /** What the leaders of the groups do wrong. */
   private Supplier<UnaryOperator<Request>> planted = UnaryOperator::identity;
+
+  /** Completes when a leader may propose a request. */
+  private Function<Request, CompletableFuture<?>> delay =
+      request -> CompletableFuture.completedFuture(true);
 
   /** How much later it is on each node than on the next one. */
   private long clocksApart;
@@ -218,11 +223,37 @@ class ShardedHistoryTest {
     assertFlawed(cluster -> Thread.sleep(ROUND_MILLIS));
   }
 
+  /** The keys can never move back, so there is one chance: the move waits for such a write. */
   @Test
   @Tag("slow")
   void aWriteThatIsRoutedByAnOldCatalogIsFound() throws Exception {
     planted = () -> PlantedCommands::keepMovedKeys;
-    assertFlawed(cluster -> moveFor(cluster, ROUND_MILLIS));
+    CompletableFuture<Boolean> copied = new CompletableFuture<>();
+    CompletableFuture<Boolean> written = new CompletableFuture<>();
+    delay =
+        request -> {
+          if (request instanceof Request.HandOver step
+              && step.step() == Request.HandOver.Step.TAKE) {
+            copied.complete(true);
+            return written;
+          }
+          return CompletableFuture.completedFuture(true);
+        };
+    assertFlawed(
+        cluster -> {
+          KvNode node = cluster.awaitLeader();
+          CompletableFuture<Void> moved =
+              CompletableFuture.runAsync(
+                  () -> node.groups().move(KeyRange.only(bytes("a1")), "m", PATIENCE),
+                  work -> new Thread(work).start());
+          await().atMost(PATIENCE).until(copied::isDone);
+          ListClient late = client("late", new Random(0));
+          await()
+              .atMost(PATIENCE)
+              .until(() -> late.append(lists(node, reader), Set.of("a1")) == Outcome.OK);
+          written.complete(true);
+          moved.join();
+        });
   }
 
   private void assertFlawed(Meanwhile meanwhile) throws Exception {
@@ -257,7 +288,11 @@ class ShardedHistoryTest {
             3,
             node -> {
               StableLeader.manyGroups(node);
-              PlantedCommands.into(node, planted);
+              PlantedCommands.into(
+                  node,
+                  planted,
+                  request ->
+                      delay.apply(request instanceof Request.Once once ? once.request() : request));
               PlantedCommands.clockBehind(node, starts.getAndIncrement() % 3 * clocksApart);
             })) {
       for (String group : List.of("a", "m", "t")) {
