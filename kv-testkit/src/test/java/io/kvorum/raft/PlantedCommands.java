@@ -52,6 +52,13 @@ public final class PlantedCommands {
         : request;
   }
 
+  /** Whether it is the step of a move in which a group takes the keys that were copied to it. */
+  public static boolean takesKeys(Request request) {
+    return request instanceof Request.Once once
+        ? takesKeys(once.request())
+        : request instanceof Request.HandOver step && step.step() == Request.HandOver.Step.TAKE;
+  }
+
   /** Has the node's host tell the time late. */
   public static void clockBehind(KvNode.Builder node, long millis) {
     ((NodeBuilder) node).clock(() -> System.currentTimeMillis() - millis);

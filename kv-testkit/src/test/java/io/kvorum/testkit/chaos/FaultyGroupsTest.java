@@ -59,6 +59,7 @@ class FaultyGroupsTest {
             System.out.println(victim + " " + kind);
             maker.make(new Step(kind, 0, random.nextInt(LONGEST_MILLIS), false), victim);
           }
+          round.awaitMerge();
         });
   }
 
@@ -82,6 +83,7 @@ class FaultyGroupsTest {
             PartitionedGroupTest.cut(hosts, cluster, kind, round.leader(), somebody);
             hosts.heal();
           }
+          round.awaitMerge();
         });
   }
 

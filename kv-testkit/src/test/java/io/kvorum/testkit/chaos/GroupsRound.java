@@ -113,9 +113,13 @@ final class GroupsRound implements AutoCloseable {
     }
   }
 
+  /** Waits until the history holds a merge of ranges. */
+  void awaitMerge() throws InterruptedException {
+    await("ranges that are joined", () -> moves.merged() > 0);
+  }
+
   /** Stops the clients, and judges; all nodes must run. */
   void end() throws InterruptedException {
-    await("ranges that are joined", () -> moves.merged() > 0);
     clients.end();
     ListClient last = client("last");
     Awaitility.await("a write of all keys: none stays locked for longer")

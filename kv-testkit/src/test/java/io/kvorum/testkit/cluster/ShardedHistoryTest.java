@@ -69,6 +69,8 @@ class ShardedHistoryTest {
   private Function<Request, CompletableFuture<?>> delay =
       request -> CompletableFuture.completedFuture(true);
 
+  private int randomClients = 6;
+
   /** How much later it is on each node than on the next one. */
   private long clocksApart;
 
@@ -228,12 +230,12 @@ class ShardedHistoryTest {
   @Tag("slow")
   void aWriteThatIsRoutedByAnOldCatalogIsFound() throws Exception {
     planted = () -> PlantedCommands::keepMovedKeys;
+    randomClients = 0; // one that is held up with the move could keep the key locked
     CompletableFuture<Boolean> copied = new CompletableFuture<>();
     CompletableFuture<Boolean> written = new CompletableFuture<>();
     delay =
         request -> {
-          if (request instanceof Request.HandOver step
-              && step.step() == Request.HandOver.Step.TAKE) {
+          if (PlantedCommands.takesKeys(request)) {
             copied.complete(true);
             return written;
           }
@@ -288,11 +290,7 @@ class ShardedHistoryTest {
             3,
             node -> {
               StableLeader.manyGroups(node);
-              PlantedCommands.into(
-                  node,
-                  planted,
-                  request ->
-                      delay.apply(request instanceof Request.Once once ? once.request() : request));
+              PlantedCommands.into(node, planted, delay);
               PlantedCommands.clockBehind(node, starts.getAndIncrement() % 3 * clocksApart);
             })) {
       for (String group : List.of("a", "m", "t")) {
@@ -322,7 +320,7 @@ class ShardedHistoryTest {
     AtomicBoolean ended = new AtomicBoolean();
     List<Thread> clients = new ArrayList<>();
     List<Throwable> broken = new ArrayList<>();
-    for (int i = 0; i < 6; i++) {
+    for (int i = 0; i < randomClients; i++) {
       String name = "n" + (1 + i % 3);
       ListClient calls = client(name, new Random(seed + i));
       Thread client =
