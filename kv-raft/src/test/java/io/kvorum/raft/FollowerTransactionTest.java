@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.raft.internal.replica.LocalGroup;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.txn.DistributedTransaction;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,6 +71,16 @@ class FollowerTransactionTest {
       }
       // One that misses the write before it runs again, and asks. So does one during an election.
       assertThat(unasked).hasValueGreaterThan(CALLS * 2 / 3);
+
+      for (int i = 0; i < CALLS; i++) { // a first run sees each part of the node's own last write
+        byte[] value = bytes("own " + i);
+        follower.write(List.of(Mutation.put(A, value), Mutation.put(B, value)));
+        for (String name : List.of("b", "a")) {
+          LocalGroup group = new LocalGroup(both.get(1).get(name).replica());
+          long ts = group.unconfirmedTimestamp(Deadline.after(PATIENCE)).join();
+          assertThat(group.store().getAt(bytes(name), ts)).isEqualTo(value);
+        }
+      }
 
       for (int i = 0; i < CALLS; i++) {
         byte[] value = bytes("of the leader " + i);

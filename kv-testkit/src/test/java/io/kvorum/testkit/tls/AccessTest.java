@@ -180,6 +180,18 @@ class AccessTest {
         .contains(REFUSED);
   }
 
+  /** A watch would hide a refusal: it then pushes the log with an entry for each event. */
+  @Test
+  void aReaderMayHaveTimestampsClosedAndAStrangerMayNot() {
+    KvNode n1 = found(tls(1).allowRead(host(2)));
+    n1.kv().put(KEY, KEY);
+
+    await()
+        .atMost(PATIENCE)
+        .until(() -> ask(2, new PeerRequest.CloseTimestamp()) instanceof PeerAnswer.Closed);
+    assertThat(ask(9, new PeerRequest.CloseTimestamp()).toString()).contains(REFUSED);
+  }
+
   private KvorumClient client(int host) {
     return KvorumClient.builder().seeds(at(1)).tls(tls(host)).requestTimeout(PATIENCE).start();
   }
