@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 /**
  * Makes the clock hints that a leader stamps into the entries it proposes: 48 bits of milliseconds
  * and 16 logical bits. They rise strictly while the clock stands still or runs back a little; one
- * that was set back by more is followed down to the closed timestamp, since the log makes
- * timestamps that rise without it. Any thread.
+ * that was set back by more is followed, since the log makes timestamps that rise without it. But
+ * hints stay above a closed timestamp. Any thread.
  */
 final class LeaderClock {
 

@@ -13,8 +13,8 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * Asks the leader of a group to keep its writes back: for a moment, see {@link WriteBarrier}, or
- * from all timestamps up to now. Thread-safe; never blocks.
+ * Asks the leader of a group to pause its writes, see {@link WriteBarrier}, or to close the
+ * timestamps up to its clock. Thread-safe; never blocks.
  */
 public final class BarrierCalls {
 

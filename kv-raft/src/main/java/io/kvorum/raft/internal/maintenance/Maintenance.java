@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that looks, every now and then, whether time asks for something. What it proposes goes
- * straight to this replica's server if that leads: past the bounds for users' writes and the disk's
- * reserve, because it is small, one at a time, and what gives a full disk space again.
+ * The thread that looks, every now and then, whether time asks for something. If this replica
+ * leads, its proposals pass by the bounds for users' writes and the disk's reserve. They are small,
+ * come one at a time, and give a full disk space again.
  */
 public final class Maintenance implements AutoCloseable {
 
