@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -45,7 +46,7 @@ final class GroupCrashTest {
   private static final Set<SyncMode> DONE = EnumSet.noneOf(SyncMode.class);
   private static final Set<SyncMode> DONE_MEMBERS = EnumSet.noneOf(SyncMode.class);
 
-  /** What both controls change. */
+  /** What the controls change. */
   private static @Nullable GroupRun controlled;
 
   @ParameterizedTest
@@ -157,20 +158,21 @@ final class GroupCrashTest {
   /** The control that must fail: without the fsyncs of the Raft log the judge finds a loss. */
   @Test
   void withoutTheSyncsOfTheLogALossIsFound() throws Exception {
-    // Early: before much of it is in a checkpoint.
-    assertALossIsFound(controlled().withoutLogSyncs(), 0.1);
+    GroupRun deaf = controlled().withoutLogSyncs();
+    // More commits than lie between two checkpoints, so one of them is in the log alone.
+    assertALossIsFound(deaf, deaf.crashesBehindCommits(24));
   }
 
   /** The control that must fail: the log is purged for checkpoints that were never fsynced. */
   @Test
   void withoutTheSyncsOfCheckpointAndStoreALossIsFound() throws Exception {
-    assertALossIsFound(controlled().withoutCheckpointSyncs(), 0.7);
+    assertALateCrashLoses(controlled().withoutCheckpointSyncs());
   }
 
   /** The control that must fail: the log refers to parts of large values that are gone. */
   @Test
   void withoutTheSyncsOfPartsALossIsFound() throws Exception {
-    assertALossIsFound(controlled().withoutPartSyncs(), 0.7);
+    assertALateCrashLoses(controlled().withoutPartSyncs());
   }
 
   private static GroupRun controlled() throws Exception {
@@ -189,13 +191,22 @@ final class GroupCrashTest {
     }
   }
 
-  private static void assertALossIsFound(GroupRun deaf, double from) throws Exception {
-    List<String> verdicts = new ArrayList<>();
-    for (int i = 0; i < 3 && verdicts.stream().allMatch(String::isEmpty); i++) {
-      verdicts.add(deaf.judge(deaf.crashAt(from + 0.1 * i, Survivors.NONE, new Random(i))));
+  private static void assertALateCrashLoses(GroupRun deaf) throws Exception {
+    assertALossIsFound(
+        deaf,
+        Stream.of(0.7, 0.8, 0.9)
+            .map(at -> deaf.crashAt(at, Survivors.NONE, new Random(0)))
+            .toList());
+  }
+
+  private static void assertALossIsFound(GroupRun deaf, List<GroupRun.Crash> crashes)
+      throws Exception {
+    String verdict = "";
+    for (int i = 0; i < crashes.size() && verdict.isEmpty(); i++) {
+      verdict = deaf.judge(crashes.get(i));
     }
-    assertThat(verdicts).anyMatch(verdict -> !verdict.isEmpty());
-    System.out.println("the control found: " + verdicts);
+    assertThat(verdict).as("after %d crashes", crashes.size()).isNotEmpty();
+    System.out.println("the control found: " + verdict);
   }
 
   /** In each mode that has passed; one that failed has said so. */

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -114,7 +115,9 @@ final class GroupRun implements AutoCloseable {
 
   /** The same run where the log is purged for checkpoints and stores that are never fsynced. */
   GroupRun withoutCheckpointSyncs() throws IOException {
-    return without(path -> path.matches("n[0-9]+/(store/|raft/[^/]+/(sm|tmp)).*"));
+    return without(
+        path ->
+            path.matches("n[0-9]+/(store/gen-[0-9]+/[0-9]+[.](log|sst)|raft/[^/]+/(sm|tmp)).*"));
   }
 
   /** The same run where no fsync of a part of a large value does anything. */
@@ -166,6 +169,16 @@ final class GroupRun implements AutoCloseable {
     int started = ackPoints.get(0);
     int point = started + (int) (place * (run.eventCount() - started));
     return crashAt(new Place(point, ALL), Victim.ALL, Activity.APPEND, survivors, random);
+  }
+
+  /** Crashes of all, each right behind one of the first commits that were acknowledged. */
+  List<Crash> crashesBehindCommits(int count) {
+    return IntStream.range(0, acks.size())
+        .filter(i -> acks.get(i).startsWith(GroupChild.REPLICATED + " "))
+        .limit(count)
+        .mapToObj(i -> new Place(ackPoints.get(i), ALL))
+        .map(place -> crashAt(place, Victim.ALL, Activity.APPEND, Survivors.NONE, new Random(0)))
+        .toList();
   }
 
   private Crash crashAt(

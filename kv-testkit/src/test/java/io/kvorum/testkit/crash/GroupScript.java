@@ -22,6 +22,9 @@ record GroupScript(List<Step> steps) {
   private static final int TRANSFERS = 3;
   private static final int BROKEN = 4;
 
+  /** Where every script writes a value beside the log: the dice leave one in eleven without. */
+  private static final int EARLY_PARTS = 30;
+
   /** The longest value that goes into one entry. */
   static final int LONGEST_VALUE = 64 << 10;
 
@@ -114,6 +117,9 @@ record GroupScript(List<Step> steps) {
       }
       if (i % (count / BROKEN) == 0) {
         steps.add(new Broken(key(i % KEYS), new GeneratedValue(i, BlobStore.BLOB_BYTES), "n1"));
+      }
+      if (i == EARLY_PARTS) {
+        steps.add(new Large(key(i), new GeneratedValue(seed, BlobStore.BLOB_BYTES + 1), node));
       }
       int dice = random.nextInt(100);
       if (i % (count / (TRANSFERS + 1)) == count / (TRANSFERS + 1) - 1) {
