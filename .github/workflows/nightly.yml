@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        module: [kv-api, kv-store, kv-fsm, kv-raft, kv-testkit, kv-cli]
+        module: [kv-api, kv-store, kv-fsm, kv-raft, kv-metrics, kv-testkit, kv-spring-boot-starter, kv-cli, kv-bench]
     name: ${{ matrix.module }}
     steps:
       - uses: actions/checkout@v4

@@ -49,7 +49,7 @@ class BackupFormatProperties {
     DurableFiles.deleteTree(folder);
   }
 
-  @Property(tries = 20, seed = "1")
+  @Property(tries = 20)
   void aLogFileTellsACutFromAChange(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     LogPosition position = new LogPosition(1 + random.nextInt(9), random.nextInt(1000));
@@ -85,7 +85,7 @@ class BackupFormatProperties {
     assertThat(found).containsExactlyElementsOf(expected);
   }
 
-  @Property(tries = 20, seed = "1")
+  @Property(tries = 20)
   void theNotedEndIsWholeOrRefused(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     List<LogRun> runs = new ArrayList<>();
@@ -109,7 +109,7 @@ class BackupFormatProperties {
     assertThatThrownBy(() -> file.read(LogRun::decode)).hasMessageContaining("does not know");
   }
 
-  @Property(tries = 10, seed = "1")
+  @Property(tries = 10)
   void anEarlierMomentNeverPassesForTheNewest(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     List<Moment> written = new ArrayList<>();
