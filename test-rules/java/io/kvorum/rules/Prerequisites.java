@@ -6,7 +6,9 @@ import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
+import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.opentest4j.TestAbortedException;
@@ -15,6 +17,7 @@ import org.opentest4j.TestAbortedException;
 public final class Prerequisites
     implements TestExecutionExceptionHandler,
         LifecycleMethodExecutionExceptionHandler,
+        InvocationInterceptor,
         AroundPropertyHook {
 
   @Override
@@ -33,6 +36,17 @@ public final class Prerequisites
   public void handleBeforeEachMethodExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {
     throw judged(thrown);
+  }
+
+  @Override
+  public void interceptDynamicTest(
+      Invocation<Void> test, DynamicTestInvocationContext dynamic, ExtensionContext context)
+      throws Throwable {
+    try {
+      test.proceed();
+    } catch (TestAbortedException e) {
+      throw judged(e);
+    }
   }
 
   @Override
