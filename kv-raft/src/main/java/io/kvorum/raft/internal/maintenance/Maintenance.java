@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The thread that looks, every now and then, whether time asks for something. If this replica
- * leads, its proposals pass by the bounds for users' writes and the disk's reserve. They are small,
+ * leads, its proposals bypass the bounds for users' writes and the disk's reserve. They are small,
  * come one at a time, and give a full disk space again.
  */
 public final class Maintenance implements AutoCloseable {
