@@ -3,6 +3,7 @@ package io.kvorum.store.rocks.db;
 
 import java.util.HashSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.Env;
 import org.rocksdb.Priority;
 import org.rocksdb.RocksDB;
@@ -15,7 +16,8 @@ import org.rocksdb.RocksDB;
  * here, up to a limit; threads in excess are idle.
  *
  * A JVM that ends joins these threads, so it would wait for the end of a merge, which may take minutes.
- * RocksDB takes up an aborted merge at the next open.
+ * RocksDB takes up an aborted merge at the next open. The shutdown hook that aborts them goes with the
+ * last database: the JVM holds a hook, and so the class loader of an application that was undeployed.
  */
 
 /** The threads on which the open databases flush and merge, and what becomes of merges at exit. */
@@ -29,22 +31,17 @@ final class BackgroundWork {
 
   // Guarded by the class.
   private static final Set<RocksDB> OPEN = new HashSet<>();
+  private static @Nullable Thread hook; // registered while a database is open
   private static boolean ending;
-
-  static {
-    try {
-      Runtime.getRuntime()
-          .addShutdownHook(new Thread(BackgroundWork::endMerges, "kvorum-end-merges"));
-    } catch (IllegalStateException e) {
-      // the process ends already: too late for a merge to hold it up
-    }
-  }
 
   private BackgroundWork() {}
 
   /** Gives a database that was opened threads of its own. */
   static synchronized void opened(RocksDB db) {
     OPEN.add(db);
+    if (hook == null) {
+      addHook();
+    }
     Env env = Env.getDefault();
     int threads = Math.min(OPEN.size(), MOST_AT_ONCE) + THREADS_FOR_OTHERS;
     env.incBackgroundThreadsIfNeeded(threads, Priority.HIGH); // flushes
@@ -61,6 +58,28 @@ final class BackgroundWork {
   static synchronized void closing(RocksDB db) {
     if (OPEN.remove(db) && ending) {
       db.resumeAllCompactions();
+    }
+    if (OPEN.isEmpty() && hook != null) {
+      removeHook(hook);
+    }
+  }
+
+  private static void addHook() {
+    Thread thread = new Thread(BackgroundWork::endMerges, "kvorum-end-merges");
+    try {
+      Runtime.getRuntime().addShutdownHook(thread);
+      hook = thread;
+    } catch (IllegalStateException e) {
+      // the process ends already: too late for a merge to hold it up
+    }
+  }
+
+  private static void removeHook(Thread thread) {
+    hook = null;
+    try {
+      Runtime.getRuntime().removeShutdownHook(thread);
+    } catch (IllegalStateException e) {
+      // the process ends already, and the hook finds no database
     }
   }
 
