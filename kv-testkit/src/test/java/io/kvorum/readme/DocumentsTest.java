@@ -21,13 +21,19 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every relative link of the documents leads somewhere, and the README leads to every page. */
+/**
+ * Every relative link of the documents leads somewhere, the README leads to every page, and the
+ * tests that the design pages name exist.
+ */
 class DocumentsTest {
 
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern CODE = Pattern.compile("(?ms)^```.*?^```|`[^`\n]*`");
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
+  private static final Pattern TEST =
+      Pattern.compile("`([A-Z]\\w*(?:Test|Properties|Contract))((?:[.]\\w+)*)`");
+  private static final Pattern SUPERTYPE = Pattern.compile("class \\w+\\s+extends\\s+(\\w+)");
 
   @TempDir Path folder;
 
@@ -78,6 +84,83 @@ class DocumentsTest {
     Path links = Files.writeString(folder.resolve("links.md"), text);
     assertThat(brokenLinks(List.of(page, links)))
         .containsExactly("links.md: b.md", "links.md: a.md#two", "links.md: #here");
+  }
+
+  @Test
+  void everyTestThatADesignPageNamesExists() throws IOException {
+    List<Path> design =
+        pages(ROOT).stream().filter(page -> page.startsWith(ROOT.resolve("docs/design"))).toList();
+    assertThat(design).isNotEmpty();
+    assertThat(missingTests(design)).isEmpty();
+  }
+
+  @Test
+  void aMissingTestIsFound() throws IOException {
+    String text =
+        """
+        `DocumentsTest`, `DocumentsTest.aMissingTestIsFound`, `AbsentTest`, `Other.method`,
+        `DocumentsTest.aMissingTest`, `DocumentsTest.assertThat`, `AbsentProperties.method`
+        """;
+    assertThat(missingTests(List.of(Files.writeString(folder.resolve("a.md"), text))))
+        .containsExactly(
+            "a.md: `AbsentTest`",
+            "a.md: `DocumentsTest.aMissingTest`",
+            "a.md: `DocumentsTest.assertThat`",
+            "a.md: `AbsentProperties.method`");
+  }
+
+  /** A page names a test as {@code SomeTest} or {@code SomeTest.method}, in backticks. */
+  private static List<String> missingTests(List<Path> pages) throws IOException {
+    Map<String, List<Path>> sources = sources();
+    List<String> missing = new ArrayList<>();
+    for (Path page : pages) {
+      Matcher named = TEST.matcher(Files.readString(page));
+      while (named.find()) {
+        boolean exists = sources.containsKey(named.group(1));
+        for (String member : named.group(2).split("[.]", -1)) {
+          exists &= member.isEmpty() || declares(sources, named.group(1), member);
+        }
+        if (!exists) {
+          missing.add(page.getFileName() + ": " + named.group());
+        }
+      }
+    }
+    return missing;
+  }
+
+  /** Whether a class or one that it extends has this test method or nested class. */
+  private static boolean declares(Map<String, List<Path>> sources, String type, String member)
+      throws IOException {
+    Pattern declaration = Pattern.compile("\\b(void|boolean|class|>)\\s+" + member + "\\b");
+    for (Path source : sources.getOrDefault(type, List.of())) {
+      String text = Files.readString(source);
+      Matcher supertype = SUPERTYPE.matcher(text);
+      if (declaration.matcher(text).find()
+          || (supertype.find()
+              && !supertype.group(1).equals(type)
+              && declares(sources, supertype.group(1), member))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The Java files of all modules, by the names of their classes. */
+  private static Map<String, List<Path>> sources() throws IOException {
+    List<Path> folders = new ArrayList<>(List.of(ROOT.resolve("test-rules")));
+    try (Stream<Path> modules = Files.list(ROOT)) {
+      modules.map(module -> module.resolve("src")).filter(Files::isDirectory).forEach(folders::add);
+    }
+    Map<String, List<Path>> sources = new HashMap<>();
+    for (Path folder : folders) {
+      try (Stream<Path> files = Files.walk(folder)) {
+        for (Path file : files.filter(each -> each.toString().endsWith(".java")).toList()) {
+          String name = file.getFileName().toString().replace(".java", "");
+          sources.computeIfAbsent(name, first -> new ArrayList<>()).add(file);
+        }
+      }
+    }
+    return sources;
   }
 
   /** The pages at the root and below docs. */
