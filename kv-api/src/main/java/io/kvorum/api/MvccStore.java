@@ -32,10 +32,11 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Refusals.</b> A bad argument (null, empty or oversized key, oversized value, timestamp
  * outside {@code 0..Long.MAX_VALUE}) ends the call with an {@link InvalidArgumentException} that
  * names the limit. So does a write with {@code commitTs <= minRetainedTs()}, unless that watermark
- * is 0. A refused call writes nothing.
+ * is 0. A refused call writes nothing, and the store goes on. It also goes on when a stream, a list
+ * or a callback of the caller throws.
  *
  * <p><b>Threads.</b> All methods may be called from any thread. Writers run one after the other;
- * readers never wait for writers. Every method may block on disk I/O.
+ * readers never wait for writers, except as {@link #put} says. Every method may block on disk I/O.
  *
  * <p><b>Failures.</b> The first failed write or sync stops the store: it and every later call throw
  * {@link StoreFailedException}. After {@link #close()} every call throws {@link
@@ -76,23 +77,36 @@ public interface MvccStore extends AutoCloseable {
   }
 
   /**
-   * Writes one value over the last one, fsynced on return. It takes the place of a value that was
-   * written so before, so such writes leave no old versions behind.
+   * Writes one value over the last one, fsynced on return. The store chooses the timestamp in the
+   * same step as it writes: above the watermark, and above every commit timestamp that a caller has
+   * given or seen. So the write conflicts with an {@link #applyMutations} that began at {@link
+   * #lastCommitTs} before it, and a read at that timestamp repeats. Only {@link #LATEST} has no
+   * timestamp above it: after a commit there, the write replaces the version.
+   *
+   * <p>A series of these writes shares one timestamp, and so leaves no old versions behind. The
+   * series ends when the store is closed, with any other write or a snapshot, and with a call that
+   * shows commit timestamps: {@link #lastCommitTs}, {@link #latestCommitTs} or {@link #openCursor}.
+   * Such a call waits for a write of the series that is under way. The versions of an earlier
+   * series stay until the next {@link #compact}.
+   *
+   * <p>A store of another maker must override this method and {@link #delete}, or pass them on. The
+   * default takes a new timestamp each time, and is not safe beside other writers.
    */
   default void put(byte[] key, byte[] value) {
-    putAt(key, value, present(), 0);
+    putAt(key, value, nextTs(), 0);
   }
 
   /**
-   * Deletes one key, fsynced on return. The store remembers deleted keys until the next {@link
-   * #compact} at {@link #lastCommitTs}.
+   * Deletes one key at a timestamp chosen as for {@link #put}, fsynced on return. The store
+   * remembers deleted keys until the next {@link #compact} at {@link #lastCommitTs}.
    */
   default void delete(byte[] key) {
-    deleteAt(key, present());
+    deleteAt(key, nextTs());
   }
 
-  private long present() {
-    return Math.max(Math.max(lastCommitTs(), 1), minRetainedTs() + 1);
+  private long nextTs() {
+    long highest = Math.max(lastCommitTs(), minRetainedTs());
+    return highest == LATEST ? highest : highest + 1;
   }
 
   // ---- reads, each at an explicit timestamp ------------------------------------------------

@@ -139,6 +139,18 @@ class KvNodeTest {
   }
 
   @Test
+  void theLocalStoreChoosesTheTimestampsOfPlainWrites() {
+    try (KvNode node = KvNode.open(dir)) {
+      node.localStore().put(bytes("a"), bytes("1"));
+      node.localStore().delete(bytes("a"));
+      node.localStore().put(bytes("a"), bytes("2"));
+      assertThat(node.localStore().lastCommitTs()).as("one series").isEqualTo(1);
+      node.localStore().put(bytes("a"), bytes("3"));
+      assertThat(node.localStore().getAt(bytes("a"), 1)).isEqualTo(bytes("2"));
+    }
+  }
+
+  @Test
   void handsOutGuardedStores() {
     try (KvNode node = KvNode.open(dir)) {
       node.kv().put(bytes("a"), bytes("1"));

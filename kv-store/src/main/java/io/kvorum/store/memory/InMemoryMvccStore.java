@@ -20,6 +20,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
+import io.kvorum.store.PlainWrites;
 import io.kvorum.store.SyncModes;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +53,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   private final ArgumentChecks checks;
   private final SyncMode syncMode;
   private final ConflictCounters conflicts = new ConflictCounters();
+  private final PlainWrites plain = new PlainWrites();
   private final CallGate gate = new CallGate();
   private final WriterTurn turn = new WriterTurn();
   private final Handles handles = new Handles();
@@ -112,7 +115,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   public MvccCursor openCursor(KeyRange range, long ts, boolean reverse) {
     return call(
         () -> {
-          MemoryCursor cursor = cursor(range, ts, reverse);
+          MemoryCursor cursor = plain.showing(() -> cursor(range, ts, reverse));
           handles.add(cursor);
           return cursor;
         });
@@ -123,13 +126,13 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     return call(
         () -> {
           ArgumentChecks.readKey(key);
-          return content.latestCommitTs(key);
+          return plain.showing(() -> content.latestCommitTs(key));
         });
   }
 
   @Override
   public long lastCommitTs() {
-    return call(() -> content.lastCommitTs());
+    return call(() -> plain.showing(() -> content.lastCommitTs()));
   }
 
   @Override
@@ -152,6 +155,32 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   }
 
   // ---- direct family -----------------------------------------------------------------------
+
+  @Override
+  public void put(byte[] key, byte[] value) {
+    ArgumentChecks.writeKey(key);
+    checks.value(value);
+    writePlain(key, commitTs -> Version.live(commitTs, 0, value.clone()));
+  }
+
+  @Override
+  public void delete(byte[] key) {
+    ArgumentChecks.writeKey(key);
+    writePlain(key, Version::tombstone);
+  }
+
+  private void writePlain(byte[] key, LongFunction<Version> version) {
+    call(
+        () ->
+            inTurn(
+                now -> {
+                  plain.write(
+                      now.lastCommitTs(),
+                      now.minRetainedTs(),
+                      commitTs -> content = now.write(key, version.apply(commitTs)));
+                  return content;
+                }));
+  }
 
   @Override
   public void putAt(byte[] key, byte[] value, long commitTs, long expireAt) {
@@ -234,6 +263,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
         () -> {
           takeTurn();
           turn.keepForBatch();
+          plain.endSharing();
           MemoryRaftBatch batch =
               new MemoryRaftBatch(content, conflicts, next -> content = next, this::release);
           handles.add(batch);
@@ -276,6 +306,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
         () -> {
           takeTurn(); // as the store on disk does
           try {
+            plain.endSharing();
             MemorySnapshot snapshot = new MemorySnapshot(handles, content);
             handles.add(snapshot);
             return snapshot;
@@ -393,7 +424,11 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     gate.enter();
     try {
       check.run();
-      return inTurn(change);
+      return inTurn(
+          now -> {
+            plain.endSharing();
+            return change.apply(now);
+          });
     } catch (WriteConflictException e) {
       conflicts.add(e.kind(), e.key());
       throw e;
@@ -434,6 +469,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   private void replaceWith(Supplier<Content> source) {
     inTurn(
         now -> {
+          plain.endSharing();
           Content next = source.get();
           handles.closeAll(false);
           return next;

@@ -21,8 +21,10 @@ import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.ConflictCounters;
 import io.kvorum.store.MemoryBudget;
 import io.kvorum.store.NativePath;
+import io.kvorum.store.PlainWrites;
 import io.kvorum.store.SyncModes;
 import io.kvorum.store.codec.PrefixDelete;
+import io.kvorum.store.codec.StoreRecords.Timestamps;
 import io.kvorum.store.codec.VersionBytes;
 import io.kvorum.store.rocks.db.BlockCache;
 import io.kvorum.store.rocks.db.Durability;
@@ -36,6 +38,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +63,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   private final SyncMode mode;
   private final ArgumentChecks checks;
   private final ConflictCounters conflicts = new ConflictCounters();
+  private final PlainWrites plain = new PlainWrites();
   private final ReentrantLock compaction = new ReentrantLock();
 
   private RocksMvccStore(
@@ -192,9 +197,11 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   private List<KeyValue> scan(KeyRange range, int limit, long ts, boolean reverse) {
+    ArgumentChecks.range(range);
+    ArgumentChecks.timestamp(ts, "ts");
     List<KeyValue> found = new ArrayList<>();
     live.enter(); // for all of it: a restore must not close the cursor half way
-    try (MvccCursor cursor = openCursor(range, ts, reverse)) {
+    try (MvccCursor cursor = cursor(range, ts, reverse)) {
       while (found.size() < limit && cursor.next()) {
         found.add(cursor.entry());
       }
@@ -208,22 +215,26 @@ public final class RocksMvccStore implements CheckpointableStore {
   public MvccCursor openCursor(KeyRange range, long ts, boolean reverse) {
     ArgumentChecks.range(range);
     ArgumentChecks.timestamp(ts, "ts");
-    live.enter();
+    return showingTimestamps(() -> cursor(range, ts, reverse));
+  }
+
+  /** Under a lease. */
+  private MvccCursor cursor(KeyRange range, long ts, boolean reverse) {
+    live.get().checkReadable(ts);
+    View view = live.get().view();
     try {
-      live.get().checkReadable(ts);
-      View view = live.get().view();
-      try {
-        live.get().checkReadable(ts); // the watermark may have risen before the view was pinned
-        // RocksDB wants ordered bounds; an inverted range is as empty as this one.
-        KeyRange bounds = range.isEmpty() ? EMPTY : range;
-        return new RocksCursor(live.leases(), view, bounds, ts, reverse);
-      } catch (RuntimeException e) {
-        view.close();
-        throw e;
-      }
-    } finally {
-      live.exit();
+      live.get().checkReadable(ts); // the watermark may have risen before the view was pinned
+      // RocksDB wants ordered bounds; an inverted range is as empty as this one.
+      KeyRange bounds = range.isEmpty() ? EMPTY : range;
+      return new RocksCursor(live.leases(), view, bounds, ts, reverse);
+    } catch (RuntimeException e) {
+      view.close();
+      throw e;
     }
+  }
+
+  private <T> T showingTimestamps(Supplier<T> read) {
+    return live.reading(() -> plain.showing(read));
   }
 
   private static final KeyRange EMPTY = KeyRange.of(new byte[0], new byte[0]);
@@ -231,12 +242,12 @@ public final class RocksMvccStore implements CheckpointableStore {
   @Override
   public OptionalLong latestCommitTs(byte[] key) {
     ArgumentChecks.readKey(key);
-    return live.reading(() -> live.get().latestCommitTs(key));
+    return showingTimestamps(() -> live.get().latestCommitTs(key));
   }
 
   @Override
   public long lastCommitTs() {
-    return live.reading(() -> live.get().timestamps().lastCommitTs());
+    return showingTimestamps(() -> live.get().timestamps().lastCommitTs());
   }
 
   @Override
@@ -287,6 +298,37 @@ public final class RocksMvccStore implements CheckpointableStore {
   }
 
   // ---- direct family -------------------------------------------------------------------------
+
+  @Override
+  public void put(byte[] key, byte[] value) {
+    ArgumentChecks.writeKey(key);
+    checks.value(value);
+    writePlain(key, commitTs -> VersionBytes.put(commitTs, value, 0));
+  }
+
+  @Override
+  public void delete(byte[] key) {
+    ArgumentChecks.writeKey(key);
+    writePlain(key, VersionBytes::tombstone);
+  }
+
+  private void writePlain(byte[] key, LongFunction<byte[]> version) {
+    live.writing(
+        () -> {
+          Engine engine = live.get();
+          Timestamps now = engine.timestamps();
+          plain.write(
+              now.lastCommitTs(),
+              now.minRetainedTs(),
+              commitTs -> {
+                ArgumentChecks.aboveWatermark(commitTs, now.minRetainedTs());
+                PendingBatch batch = engine.begin();
+                batch.write(key, version.apply(commitTs));
+                engine.commitDirect(batch);
+              });
+          return true;
+        });
+  }
 
   @Override
   public void putAt(byte[] key, byte[] value, long commitTs, long expireAt) {
@@ -360,6 +402,7 @@ public final class RocksMvccStore implements CheckpointableStore {
     return live.writing(
         () -> {
           ArgumentChecks.aboveWatermark(commitTs, live.get().timestamps().minRetainedTs());
+          plain.endSharing();
           PendingBatch batch = live.get().begin();
           boolean write = build.apply(batch);
           if (write) {
@@ -369,10 +412,18 @@ public final class RocksMvccStore implements CheckpointableStore {
         });
   }
 
+  /** For a step that runs as the only writer, and after which plain writes need a new timestamp. */
+  private <T> Supplier<T> endingSeries(Supplier<T> step) {
+    return () -> {
+      plain.endSharing();
+      return step.get();
+    };
+  }
+
   @Override
   public void setMinRetainedTs(long ts) {
     ArgumentChecks.timestamp(ts, "ts");
-    live.writing(() -> raiseWatermark(ts));
+    live.writing(endingSeries(() -> raiseWatermark(ts)));
   }
 
   private boolean raiseWatermark(long ts) {
@@ -412,7 +463,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public RaftBatch openRaftBatch() {
-    return live.beginWriting(() -> new RocksRaftBatch(live, conflicts));
+    return live.beginWriting(endingSeries(() -> new RocksRaftBatch(live, conflicts)));
   }
 
   // ---- maintenance ---------------------------------------------------------------------------
@@ -447,13 +498,13 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public MvccSnapshot snapshot() {
-    return live.writing(() -> new RocksSnapshot(live.leases(), live.get()));
+    return live.writing(endingSeries(() -> new RocksSnapshot(live.leases(), live.get())));
   }
 
   @Override
   public void restore(InputStream in) {
     ArgumentChecks.stream(in);
-    live.replace(() -> generations.restored(in, live.get()));
+    live.replace(endingSeries(() -> generations.restored(in, live.get())));
   }
 
   @Override
@@ -475,7 +526,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   @Override
   public void installCheckpoint(Path dir) {
     ArgumentChecks.existingDirectory(dir);
-    live.replace(() -> generations.installed(dir, live.get()));
+    live.replace(endingSeries(() -> generations.installed(dir, live.get())));
   }
 
   @Override

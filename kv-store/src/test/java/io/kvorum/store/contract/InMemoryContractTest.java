@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class InMemoryContractTest
     implements ReadContract,
         WriteContract,
+        PlainWriteContract,
         BatchContract,
         ChangedKeysContract,
         StateRecordContract,

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RocksContractTest
     implements ReadContract,
         WriteContract,
+        PlainWriteContract,
         BatchContract,
         ChangedKeysContract,
         StateRecordContract,

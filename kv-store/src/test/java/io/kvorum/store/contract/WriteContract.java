@@ -12,8 +12,6 @@ import io.kvorum.api.CancelledException;
 import io.kvorum.api.ConflictClass;
 import io.kvorum.api.ConflictKind;
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.api.KeyRange;
-import io.kvorum.api.KeyValue;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.RaftBatch;
@@ -65,27 +63,6 @@ public interface WriteContract extends StoreSuite {
 
     assertThat(store().getAt(b("k"), LATEST)).isEqualTo(b("2"));
     assertThat(store().getAt(b("k"), 5)).isEqualTo(b("1"));
-  }
-
-  @Test
-  default void writesWithoutATimestampLeaveNoOldVersions() {
-    store().put(b("a"), b("1"));
-    store().put(b("b"), b("1"));
-    store().delete(b("b"));
-    long first = store().lastCommitTs();
-    for (int i = 0; i < 10; i++) {
-      store().put(b("a"), b("2"));
-    }
-    assertThat(store().lastCommitTs()).isEqualTo(first);
-    assertThat(store().get(b("a"))).isEqualTo(b("2"));
-    assertThat(store().get(b("b"))).isNull();
-
-    store().putAt(b("a"), b("3"), 9, 0);
-    store().put(b("a"), b("4"));
-    assertThat(store().get(b("a"))).isEqualTo(b("4"));
-    store().compact(store().lastCommitTs(), Cancellation.NEVER);
-    store().put(b("a"), b("5"));
-    assertThat(store().scan(KeyRange.all(), 9)).containsExactly(new KeyValue(b("a"), b("5")));
   }
 
   @Test

@@ -19,6 +19,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.api.WriteConflictException;
 import io.kvorum.store.check.StoreCheck;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -98,6 +99,21 @@ class RocksMvccStoreTest {
       assertThat(store.lastCommitTs()).isEqualTo(3);
       assertThat(store.minRetainedTs()).isEqualTo(1);
       assertThat(store.appliedPosition()).isEqualTo(new LogPosition(3, 7));
+    }
+  }
+
+  @Test
+  void aPutConflictsWithATimestampThatWasSeenBeforeTheClose() {
+    byte[] key = {1};
+    long seen;
+    try (RocksMvccStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
+      store.put(key, key);
+      seen = store.lastCommitTs();
+    }
+    try (RocksMvccStore store = RocksMvccStore.open(dir, StoreOptions.defaults())) {
+      store.put(key, key);
+      assertThatThrownBy(() -> store.applyMutations(List.of(), List.of(key), seen, seen + 1))
+          .isInstanceOf(WriteConflictException.class);
     }
   }
 

@@ -30,6 +30,18 @@ public final class LocalStoreView extends StoreView {
   }
 
   @Override
+  public void put(byte[] key, byte[] value) {
+    reserve.check();
+    store.put(key, value);
+  }
+
+  @Override
+  public void delete(byte[] key) {
+    reserve.check();
+    store.delete(key);
+  }
+
+  @Override
   public void putAt(byte[] key, byte[] value, long commitTs, long expireAt) {
     reserve.check();
     store.putAt(key, value, commitTs, expireAt);
