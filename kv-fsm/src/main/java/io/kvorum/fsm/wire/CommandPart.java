@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
@@ -34,11 +35,17 @@ public final class CommandPart {
   /* The length of the buffer through which protobuf reads bytes that are in pieces. */
   private static final int COPIED_BYTES = 4096;
 
+  private static final int VERSION_TAG =
+      CommandProto.VERSION_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
+  private static final int REQUEST_TAG =
+      CommandProto.REQUESTS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
   /* The usual step: the next sequence, and nothing more is acknowledged. */
   private static final ByteString NEXT = step(0, 0);
 
   private final ByteString content; // a command, or the request that is numbered
   private final @Nullable Place number;
+  private final boolean canJoin;
 
   /* What makes a request one that is carried out once. */
   private record Place(long session, long sequence, long acknowledgedBelow) {
@@ -51,6 +58,7 @@ public final class CommandPart {
   private CommandPart(ByteString content, @Nullable Place number) {
     this.content = content;
     this.number = number;
+    this.canJoin = number != null || isOneRequest(content);
   }
 
   /** A command, as it is. */
@@ -78,7 +86,41 @@ public final class CommandPart {
     return number == null ? content.size() : content.size() + NUMBER_BYTES;
   }
 
-  /** One command with the requests of all these, in order; never longer than they are together. */
+  /**
+   * Whether it may share a command with others: it adds exactly one request, and neither depends on
+   * its neighbours nor changes them. A command from another process may be any bytes.
+   */
+  public boolean canJoin() {
+    return canJoin;
+  }
+
+  /* Reads only the tags of the command and of its request. */
+  private static boolean isOneRequest(ByteString command) {
+    CodedInputStream in = command.newCodedInput();
+    try {
+      if (in.readTag() != VERSION_TAG
+          || in.readUInt32() != Commands.UNSTAMPED
+          || in.readTag() != REQUEST_TAG
+          || in.readUInt32() != command.size() - in.getTotalBytesRead()) {
+        return false;
+      }
+      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        if (WireFormat.getTagFieldNumber(tag) == RequestProto.NEXT_FIELD_NUMBER
+            || !in.skipField(tag)) {
+          return false;
+        }
+      }
+      return true;
+    } catch (IOException e) {
+      return false; // the leader refuses it
+    }
+  }
+
+  /**
+   * One command with the requests of all these, in order; never longer than they are together.
+   *
+   * @param parts one, or several that {@link #canJoin}
+   */
   public static ByteString join(List<CommandPart> parts) {
     if (parts.size() == 1) {
       return parts.get(0).command();

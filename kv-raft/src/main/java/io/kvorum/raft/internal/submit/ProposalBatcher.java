@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) a command is in at most one group at a time; (2) every member is answered once
  * for each time it was taken; (3) a group of several is no longer than the limit of groups; (4) a
- * command that the state machine refuses is refused alone.
+ * command that the state machine refuses is refused alone; (5) each member of a group of several is
+ * exactly one request, so the outcomes of an entry are in the order of its members.
  */
 final class ProposalBatcher {
 
@@ -103,7 +104,7 @@ final class ProposalBatcher {
     this.observer = observer;
   }
 
-  /** A command with one request. Its methods must not block. */
+  /** A command. Its methods must not block. */
   interface Member {
 
     CommandPart command();
@@ -228,7 +229,10 @@ final class ProposalBatcher {
     boolean ready = isWorthAnEntry();
     while (ready && !waiting.isEmpty() && group.size() < MAX_COMMANDS) {
       int size = sizeOf(waiting.element());
-      if (!group.isEmpty() && bytes + size > maxBytes) {
+      if (!group.isEmpty()
+          && (bytes + size > maxBytes
+              || !group.get(0).command().canJoin()
+              || !waiting.element().command().canJoin())) {
         break;
       }
       Member member = waiting.remove();
@@ -342,6 +346,10 @@ final class ProposalBatcher {
       reply = ((AppliedReply) answer.getMessage()).reply();
     } catch (RuntimeException e) {
       group.forEach(member -> member.lost(e));
+      return;
+    }
+    if (group.size() == 1) {
+      group.get(0).applied(reply, times);
       return;
     }
     List<Outcome> outcomes = reply.outcomes();

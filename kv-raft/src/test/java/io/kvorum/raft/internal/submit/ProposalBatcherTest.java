@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.observe.EntryTimes;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -201,6 +203,53 @@ class ProposalBatcherTest {
   }
 
   @Test
+  void aCommandOfSeveralRequestsGetsAllItsOutcomesAndShiftsNoOthers() {
+    callers(2);
+    Caller before = callers(1).get(0);
+    Caller several = new Caller(Commands.of(List.of(new Request.Clock(0), new Request.Clock(0))));
+    groups.add(several);
+    Caller behind = callers(1).get(0);
+    for (int entry = 0; entry < proposed.size(); entry++) {
+      apply(entry);
+    }
+    assertThat(behind.answers).containsExactly("applied 400");
+    assertThat(several.answers).containsExactly("applied 300", "applied 301");
+    assertThat(before.answers).containsExactly("applied 200");
+  }
+
+  /** Each is malformed alone, but would be taken behind a neighbour, or change that one. */
+  @Test
+  void bytesThatAreNoWholeRequestShareNoEntry() {
+    ByteString clock = Commands.request(new Request.Clock(0));
+    ByteString first = CommandPart.once(clock, 7, 1, 0).command();
+    ByteString next =
+        CommandPart.join(
+                List.of(CommandPart.once(clock, 7, 1, 0), CommandPart.once(clock, 7, 2, 0)))
+            .substring(first.size());
+    ByteString version = first.substring(0, 2);
+    for (ByteString bytes :
+        List.of(
+            ByteString.EMPTY,
+            version,
+            next,
+            version.concat(next),
+            first.substring(0, first.size() - 1),
+            Commands.stamp(first, 1, 3))) {
+      proposed.clear();
+      callers(2);
+      groups.add(new Caller(first));
+      groups.add(new Caller(bytes));
+      groups.add(new Caller(first));
+      for (int entry = 0; entry < proposed.size(); entry++) {
+        proposed.get(entry).answer().completeExceptionally(new IOException("no leader"));
+      }
+      assertThat(proposed.subList(2, proposed.size()))
+          .extracting(one -> one.gate().getContent())
+          .containsExactly(first, bytes, first);
+    }
+  }
+
+  @Test
   void entriesThatEndAtOnceAreAllAnswered() {
     List<CompletableFuture<RaftClientReply>> first = new ArrayList<>();
     ProposalBatcher instant =
@@ -288,9 +337,11 @@ class ProposalBatcherTest {
     boolean givenUp;
 
     Caller(int valueBytes) {
-      command =
-          CommandPart.of(
-              Commands.write(List.of(Mutation.put("k".getBytes(UTF_8), new byte[valueBytes]))));
+      this(Commands.write(List.of(Mutation.put("k".getBytes(UTF_8), new byte[valueBytes]))));
+    }
+
+    Caller(ByteString bytes) {
+      command = CommandPart.of(bytes);
     }
 
     @Override
@@ -310,7 +361,9 @@ class ProposalBatcherTest {
 
     @Override
     public void applied(Reply reply, @Nullable EntryTimes entry) {
-      answers.add("applied " + ((Outcome.Committed) reply.outcomes().get(0)).commitTs());
+      reply
+          .outcomes()
+          .forEach(one -> answers.add("applied " + ((Outcome.Committed) one).commitTs()));
     }
 
     @Override
