@@ -25,7 +25,7 @@ public interface Codec<T> {
   /** Turns a value into bytes. */
   byte[] encode(T value);
 
-  /** Turns bytes into a value. Throws any unchecked exception if another codec has made them. */
+  /** Turns bytes into a value. Throws any exception if another codec has made them. */
   T decode(byte[] bytes);
 
   /** A function that may throw checked exceptions, as those of many libraries do. */

@@ -119,8 +119,10 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
 
   @Override
   public CompletableFuture<Commit> writeAsync(List<Mutation> mutations) {
+    Given.notNull(mutations, "mutations");
+    List<Mutation> copies = mutations.stream().map(UpdateBody::copy).toList(); // for a later body
     AtomicReference<Commit> commit = new AtomicReference<>();
-    return transactAsync(written(mutations, commit)).thenApply(GuardedKv::known);
+    return transactAsync(written(copies, commit)).thenApply(GuardedKv::known);
   }
 
   private static Commit known(AtomicReference<Commit> commit) {

@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * slash. A value is never null. If bytes in the store cannot be decoded, the call ends with {@link
  * CodecException}, which names the key.
  *
+ * <p>An asynchronous call encodes its keys and values before it returns, so you may change them
+ * afterwards. Its function gets copies that the codecs have decoded.
+ *
  * <pre>{@code
  * KvMap<String, Long> visits = kv.map("counts/", Codec.utf8(), Codec.int64());
  * visits.merge("/home", 1L, Long::sum); // reads, computes and writes in one step
@@ -386,8 +389,8 @@ public final class KvMap<K, V> {
     return kv.updateAsync(update)
         .thenCompose(
             result ->
-                format.isValue(update.key(), result.found(), expected)
-                    ? transactAsync(map -> map.replace(key, expected, value))
+                format.isExpected(update, result.found())
+                    ? transactAsync(map -> map.replace(update))
                     : CompletableFuture.completedFuture(result.isApplied()));
   }
 
@@ -399,13 +402,23 @@ public final class KvMap<K, V> {
   /** See {@link #compute}. */
   public CompletableFuture<@Nullable V> computeAsync(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
-    return transactAsync(map -> map.compute(key, function));
+    byte[] stored = format.key(key);
+    Given.notNull(function, "function");
+    return transactAsync(
+        map -> map.change(stored, found -> function.apply(format.copyOf(key, stored), found)));
   }
 
   /** See {@link #merge}. */
   public CompletableFuture<@Nullable V> mergeAsync(
       K key, V value, BiFunction<? super V, ? super V, ? extends @Nullable V> function) {
-    return transactAsync(map -> map.merge(key, value, function));
+    byte[] stored = format.key(key);
+    byte[] encoded = format.value(value).clone();
+    Given.notNull(function, "function");
+    return transactAsync(
+        map -> {
+          V copy = format.toValue(stored, encoded.clone());
+          return map.change(stored, found -> found == null ? copy : function.apply(found, copy));
+        });
   }
 
   <T extends @Nullable Object> T transact(Function<TransactionMap<K, V>, T> body) {

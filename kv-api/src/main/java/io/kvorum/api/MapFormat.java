@@ -44,17 +44,22 @@ final class MapFormat<K, V> {
   K toKey(byte[] key) {
     try {
       return keys.decode(Arrays.copyOfRange(key, prefix.length, key.length));
-    } catch (RuntimeException e) {
-      throw new CodecException("key", key, e);
+    } catch (Exception e) {
+      throw new CodecException("key", key, unchecked(e));
     }
   }
 
   V toValue(byte[] key, byte[] value) {
     try {
       return values.decode(value);
-    } catch (RuntimeException e) {
-      throw new CodecException("value", key, e);
+    } catch (Exception e) {
+      throw new CodecException("value", key, unchecked(e));
     }
+  }
+
+  /* A codec in Kotlin or Scala throws checked exceptions undeclared. */
+  private static RuntimeException unchecked(Exception e) {
+    return e instanceof RuntimeException unchecked ? unchecked : new IllegalArgumentException(e);
   }
 
   @Nullable V toValueOrNull(byte[] key, byte @Nullable [] value) {
@@ -69,6 +74,25 @@ final class MapFormat<K, V> {
   boolean isValue(byte[] key, byte @Nullable [] stored, V value) {
     return stored != null
         && (Arrays.equals(stored, value(value)) || value.equals(toValue(key, stored)));
+  }
+
+  /** The same for the value that an update expects. */
+  boolean isExpected(Update update, byte @Nullable [] stored) {
+    return stored != null
+        && (Arrays.equals(stored, update.expected())
+            || toValue(update.key(), update.expected()).equals(toValue(update.key(), stored)));
+  }
+
+  /**
+   * A key as it was when it was encoded. A string cannot have changed, and a codec such as a hash
+   * cannot decode: then it is the key itself.
+   */
+  K copyOf(K key, byte[] stored) {
+    try {
+      return key instanceof String ? key : toKey(stored);
+    } catch (CodecException e) {
+      return key;
+    }
   }
 
   /** Whether two values are the same, for types too whose {@code equals} does not tell: arrays. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,7 +99,16 @@ public final class TransactionMap<K, V> {
     byte[] stored = format.key(key);
     boolean isExpected = format.isValue(stored, transaction.get(stored), expected);
     if (isExpected) {
-      rewrite(key, value);
+      rewrite(stored, format.value(value));
+    }
+    return isExpected;
+  }
+
+  /** The same with a key and values that are encoded already. */
+  boolean replace(Update compareAndSet) {
+    boolean isExpected = format.isExpected(compareAndSet, transaction.get(compareAndSet.key()));
+    if (isExpected) {
+      rewrite(compareAndSet.key(), compareAndSet.value());
     }
     return isExpected;
   }
@@ -138,7 +148,8 @@ public final class TransactionMap<K, V> {
    */
   public @Nullable V compute(
       K key, BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function) {
-    return computeAndWrite(key, function, made -> rewrite(key, made));
+    Given.notNull(function, "function");
+    return change(format.key(key), found -> function.apply(key, found));
   }
 
   /** The same, with a new value that expires so long after the commit. */
@@ -147,20 +158,24 @@ public final class TransactionMap<K, V> {
       BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
       Duration timeToLive) {
     Given.notNull(timeToLive, "timeToLive");
-    return computeAndWrite(key, function, made -> put(key, made, timeToLive));
+    Given.notNull(function, "function");
+    return change(
+        format.key(key), found -> function.apply(key, found), made -> put(key, made, timeToLive));
   }
 
-  private @Nullable V computeAndWrite(
-      K key,
-      BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
-      Consumer<V> write) {
-    Given.notNull(function, "function");
-    V found = get(key);
-    V made = function.apply(key, found);
+  /** As {@link #compute(Object, BiFunction)}, of a key that is encoded already. */
+  @Nullable V change(byte[] stored, Function<@Nullable V, ? extends @Nullable V> function) {
+    return change(stored, function, made -> rewrite(stored, format.value(made)));
+  }
+
+  private @Nullable V change(
+      byte[] stored, Function<@Nullable V, ? extends @Nullable V> function, Consumer<V> write) {
+    V found = format.toValueOrNull(stored, transaction.get(stored));
+    V made = function.apply(found);
     if (made != null) {
       write.accept(made);
     } else if (found != null) {
-      remove(key);
+      guarded().delete(stored);
     }
     return made;
   }
@@ -196,13 +211,12 @@ public final class TransactionMap<K, V> {
   }
 
   /* A put that keeps the expiry of a present value. */
-  private void rewrite(K key, V value) {
-    byte[] stored = format.key(key);
+  private void rewrite(byte[] stored, byte[] value) {
     byte[] found = transaction.get(stored);
     if (found == null) {
-      put(key, value);
+      guarded().put(stored, value);
     } else {
-      boolean unused = guarded().update(Update.compareAndSet(stored, found, format.value(value)));
+      boolean unused = guarded().update(Update.compareAndSet(stored, found, value));
     }
   }
 

@@ -41,7 +41,8 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
     }
   }
 
-  private static Mutation copy(Mutation mutation) {
+  /** A mutation that shares no array with the given one. */
+  static Mutation copy(Mutation mutation) {
     Given.notNull(mutation, "mutation");
     Given.notNull(mutation.key(), "key");
     if (!(mutation instanceof Mutation.Put put)) {
