@@ -318,7 +318,7 @@ public final class KvMirror<K, V> implements AutoCloseable {
   private boolean isSame(@Nullable V before, @Nullable V now) {
     try {
       return before != null && now != null && map.format().isSame(before, now);
-    } catch (RuntimeException e) {
+    } catch (Exception e) {
       return false; // of a codec that only reads
     }
   }

@@ -54,7 +54,8 @@ import org.jspecify.annotations.Nullable;
  * get} on a returned future need none of these threads, so the deadline holds even when all of them
  * wait.
  *
- * <p><b>Arrays</b> are copied before a call returns, and are the caller's when they are returned.
+ * <p><b>Arrays and lists</b> are copied before a call returns, an asynchronous one too, so you may
+ * use them again at once. Returned arrays are the caller's.
  *
  * <pre>{@code
  * Commit commit = kv.put(key, value); // durable on a majority of the replicas
@@ -173,10 +174,11 @@ public interface ReplicatedKv {
    * from this store directly, but the commit does not check such a read, so no write may depend on
    * it. Stores of other nodes may be written; each run of the body then writes again.
    *
-   * <p>A body that writes nothing costs no log entry. It has read one linearizable state; if
-   * something was committed meanwhile, it may run once more for that. An exception from the body
-   * ends the transaction, writes nothing, and goes to the caller. It also reflects one linearizable
-   * state. If no leader could confirm that, the reason is attached as a suppressed exception.
+   * <p>A body that writes nothing costs no log entry. A body that throws ends the transaction,
+   * writes nothing, and the caller gets the same throwable: an exception, checked or not, or an
+   * error. In both cases the leader first confirms that the body has read one linearizable state;
+   * otherwise the body runs again. If no leader confirms it in time, the call ends with {@link
+   * UnavailableException}, and the body's throwable is attached to it as a suppressed exception.
    *
    * @return the result of the body, from the run that was committed
    * @throws IllegalStateException if the body writes to this store beside its transaction, or
@@ -184,7 +186,7 @@ public interface ReplicatedKv {
    * @throws WriteConflictException if the last run before the timeout ended with a conflict
    * @throws KeyLockedException if a prepared transaction locks a key
    * @throws UnavailableException also if every run took longer than the node's retention, or if no
-   *     leader confirmed in time the state that a body without writes has read
+   *     leader confirmed in time the reads of a body that has thrown or written nothing
    * @throws OutcomeUnknownException if the transaction may or may not have committed
    */
   <T extends @Nullable Object> T transact(Function<Transaction, T> body);

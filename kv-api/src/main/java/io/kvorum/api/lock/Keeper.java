@@ -168,7 +168,7 @@ final class Keeper implements SkippedTime.Renewer {
     try {
       task.run();
       reportLosses();
-    } catch (RuntimeException | Error e) { // the executor would keep it in a future, unseen
+    } catch (Throwable e) { // the executor would keep it in a future, unseen
       Thread.currentThread()
           .getUncaughtExceptionHandler()
           .uncaughtException(Thread.currentThread(), e);

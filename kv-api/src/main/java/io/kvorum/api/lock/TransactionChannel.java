@@ -243,7 +243,7 @@ final class TransactionChannel implements Channel {
       return true;
     } catch (TryLaterException | ReadTimestampCompactedException | StoreFailedException e) {
       throw e;
-    } catch (RuntimeException e) {
+    } catch (Exception e) { // a guard may throw a checked exception undeclared
       return false;
     }
   }

@@ -153,6 +153,23 @@ final class LargeValueTest {
   }
 
   @Test
+  void soIsOneThatThrowsACheckedExceptionUndeclared() {
+    try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
+      ReplicatedKv kv = cluster.awaitKv();
+      Exception undeclared = new Exception("of a stream in Kotlin");
+      assertThatThrownBy(() -> kv.putStream(KEY, VALUE.stream(5 * MIB, () -> raise(undeclared))))
+          .isSameAs(undeclared);
+      kv.delete(KEY); // behind the abort in the log
+    }
+    expectNoRecords(1);
+  }
+
+  @SuppressWarnings("unchecked")
+  private static <E extends Throwable> void raise(Throwable thrown) throws E {
+    throw (E) thrown;
+  }
+
+  @Test
   void aStreamThatStandsStillForTooLongIsGivenUp() {
     try (LocalCluster cluster = LocalCluster.start(folder, 1, builder -> impatient(builder, 1))) {
       KvNode node = cluster.awaitLeader();

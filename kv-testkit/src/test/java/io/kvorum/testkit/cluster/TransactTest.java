@@ -220,7 +220,7 @@ class TransactTest {
     }
   }
 
-  /* Whether its snapshot was the newest cannot be found out any more. */
+  /* It has read nothing, so there is nothing to confirm. */
   @Test
   void whatTheBodyThrowsAfterTheDeadlineIsStillTheCallers() {
     ReplicatedKv kv = cluster.awaitLeader().kv().withTimeout(Duration.ofSeconds(1));

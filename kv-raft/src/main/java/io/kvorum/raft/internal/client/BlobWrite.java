@@ -72,7 +72,7 @@ final class BlobWrite {
       }
       refer(); // to none: the value begins in the log before its first blob is stored
       store(first, share);
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) { // the stream may throw a checked exception undeclared
       LargeWrite.abort(writes, upload);
       throw e;
     } finally {
@@ -87,7 +87,7 @@ final class BlobWrite {
       return finish();
     } catch (OutcomeUnknownException e) {
       throw e; // of the last step: it may still make the value visible
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) { // the stream may throw a checked exception undeclared
       LargeWrite.abort(writes, upload);
       throw e;
     }

@@ -61,11 +61,6 @@ public final class GroupBackend
     return group.unconfirmedTimestamp(deadline).thenApply(readTs -> new Snapshot(readTs, false));
   }
 
-  @Override
-  public boolean mayBeBehind(Snapshot start) {
-    return !start.isConfirmed() && !group.isLedHere();
-  }
-
   /** A run of a body in this group. */
   public record Run(OpenTransaction transaction) implements TransactionView {
 
@@ -82,6 +77,11 @@ public final class GroupBackend
     @Override
     public boolean isReadOnly() {
       return transaction.isReadOnly();
+    }
+
+    @Override
+    public boolean hasRead() {
+      return transaction.hasRead();
     }
 
     @Override

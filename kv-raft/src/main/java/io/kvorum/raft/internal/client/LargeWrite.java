@@ -71,7 +71,7 @@ public final class LargeWrite {
       return finish();
     } catch (OutcomeUnknownException e) {
       throw e; // of the last step: it may still make the value visible
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) { // the stream may throw a checked exception undeclared
       abort(writes, upload);
       throw e;
     }

@@ -43,21 +43,6 @@ public interface TransactionBackend<S, V extends TransactionView> {
   CompletableFuture<S> confirm(S start, V run, Deadline deadline);
 
   /**
-   * Whether a run may have seen what the store never was. Then nothing that its body has thrown may
-   * be believed, not even an error, until {@link #confirm} has found the start right.
-   */
-  default boolean isTorn(V run) {
-    return false;
-  }
-
-  /**
-   * Whether a start may lack what was acknowledged before, so that no error may be believed either.
-   */
-  default boolean mayBeBehind(S start) {
-    return false;
-  }
-
-  /**
    * Whether a run that writes can be committed. If not, it runs again where {@link #confirm} says.
    */
   default boolean canCommit(V run) {

@@ -10,6 +10,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.UserCode;
@@ -26,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One call of transact: runs the body until it commits, or its deadline passes. It waits for a turn
  * after a conflict, and before it would write a key on which others wait for theirs.
+ *
+ * <p>Invariant: the result of a run, or a throwable of any type, reaches the caller only after the
+ * run has committed or its reads are confirmed. A refusal of its writes counts as thrown by the
+ * run, because it may stem from a stale read.
  */
 final class TransactionCall<S, V extends TransactionView, T extends @Nullable Object> {
 
@@ -37,6 +42,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   private final CallTurns<S, V> turns;
   private final Committer<V> committer;
   private volatile PendingWrite.@Nullable GiveUp commit;
+  private volatile @Nullable Throwable lastThrown;
 
   /**
    * @param place where the body runs
@@ -62,7 +68,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
    * @param end for the thread of the user: returns what the body returned, or throws what it threw
    */
   record Run<S, V extends TransactionView, T extends @Nullable Object>(
-      S start, V transaction, Supplier<T> end, @Nullable RuntimeException thrown) {
+      S start, V transaction, Supplier<T> end, @Nullable Throwable thrown) {
 
     /** Whether there is something to commit. */
     boolean writes() {
@@ -79,30 +85,43 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
       return new Run<>(start, transaction, told, thrown);
     }
 
-    /**
-     * The same, when it cannot be found out whether the snapshot was the newest.
-     *
-     * @param isTorn see {@link TransactionBackend#isTorn}
-     */
-    Run<S, V, T> unconfirmed(RuntimeException why, boolean isTorn) {
-      RuntimeException error = thrown == null || isTorn ? why : thrown;
-      RuntimeException other = error == why ? thrown : why;
-      if (other != null && other != error) {
-        error.addSuppressed(other);
-      }
-      return new Run<>(start, transaction, thrower(error), error);
+    /** A run whose end throws this as it is, a checked exception too. */
+    static <S, V extends TransactionView, T extends @Nullable Object> Run<S, V, T> failed(
+        S start, V transaction, Throwable thrown) {
+      return new Run<>(start, transaction, () -> Run.<T, RuntimeException>raise(thrown), thrown);
     }
 
-    static <T extends @Nullable Object> Supplier<T> thrower(RuntimeException error) {
-      return () -> {
-        throw error;
-      };
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
+    private static <T extends @Nullable Object, E extends Throwable> T raise(Throwable thrown)
+        throws E {
+      throw (E) thrown;
     }
   }
 
   /** Completes with the last run of the body. */
   CompletableFuture<Run<S, V, T>> start() {
-    return runAt(backend.beginFirst(deadline)).whenComplete((last, error) -> end());
+    return runAt(backend.beginFirst(deadline))
+        .exceptionallyCompose(
+            error ->
+                CompletableFuture.failedFuture(
+                    CompletionCause.of(error) instanceof KvException why
+                        ? withLastThrown(why)
+                        : error))
+        .whenComplete((last, error) -> end());
+  }
+
+  /* The call ends although its last run was not confirmed. */
+  private KvException withLastThrown(KvException why) {
+    Throwable thrown = lastThrown;
+    if (thrown == null || thrown == why) {
+      return why;
+    }
+    KvException own = // calls that have shared a question to the leader share its failure
+        why instanceof UnavailableException
+            ? new UnavailableException(String.valueOf(why.getMessage()), why.getCause())
+            : why;
+    own.addSuppressed(thrown);
+    return own;
   }
 
   private void end() {
@@ -126,7 +145,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
         () -> {
           try {
             return after(run(start));
-          } catch (RuntimeException | Error e) {
+          } catch (Throwable e) {
             end(); // a calling thread gets this past the future
             throw e;
           }
@@ -164,6 +183,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
 
   private Run<S, V, T> run(S start) {
     V transaction = backend.open(start, deadline);
+    lastThrown = null;
     long begun = Ticker.SYSTEM.nanos();
     try {
       T result;
@@ -177,35 +197,27 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
       }
       transaction.checkUnspoilt();
       return new Run<>(start, transaction, () -> result, null);
-    } catch (RuntimeException e) {
-      return new Run<>(start, transaction, Run.thrower(e), e);
-    } catch (Error e) {
-      if (!backend.isTorn(transaction) && !backend.mayBeBehind(start) && !turns.isOnPending()) {
-        throw e;
-      }
-      Supplier<T> end =
-          () -> {
-            throw e;
-          };
-      return new Run<>(start, transaction, end, new KvException("the body has thrown " + e, e));
+    } catch (Throwable e) { // Kotlin, Scala and Lombok throw checked exceptions undeclared
+      return failed(start, transaction, e);
     }
   }
 
+  private Run<S, V, T> failed(S start, V transaction, Throwable thrown) {
+    lastThrown = thrown;
+    return Run.failed(start, transaction, thrown);
+  }
+
   private CompletableFuture<Run<S, V, T>> confirm(Run<S, V, T> run) {
-    return backend
-        .confirm(run.start(), run.transaction(), deadline)
-        .<Supplier<CompletableFuture<Run<S, V, T>>>>handle(
-            (newest, error) -> {
-              if (error != null) {
-                Run<S, V, T> unconfirmed =
-                    run.unconfirmed(Waiting.forCaller(error), backend.isTorn(run.transaction()));
-                return () -> CompletableFuture.completedFuture(unconfirmed);
-              }
-              return newest.equals(run.start())
-                  ? () -> CompletableFuture.completedFuture(run)
-                  : () -> runAt(newest);
-            })
-        .thenCompose(Supplier::get);
+    if (run.thrown() != null && !run.transaction().hasRead()) {
+      return CompletableFuture.completedFuture(run); // such as a lock that is known to be lost
+    }
+    return CompletableFuture.completedFuture(run.start())
+        .thenCompose(start -> backend.confirm(start, run.transaction(), deadline))
+        .thenCompose(
+            newest ->
+                newest.equals(run.start())
+                    ? CompletableFuture.completedFuture(run)
+                    : runAt(newest));
   }
 
   private CompletableFuture<Run<S, V, T>> commit(
@@ -230,10 +242,9 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   }
 
   private CompletableFuture<Run<S, V, T>> again(Run<S, V, T> run, RuntimeException why) {
-    if (turns.isOnPending() && why instanceof InvalidArgumentException) {
+    if (why instanceof InvalidArgumentException) {
       commit = null;
-      turns.refusePending(); // what was refused may stem from the pending writes
-      return runInTurn(turns.key(), run.transaction());
+      return after(failed(run.start(), run.transaction(), why));
     }
     // Throws when this was the last run.
     long pause = committer.reserves() ? retries.shortPauseAfter(why) : retries.pauseAfter(why);
@@ -259,6 +270,8 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
     turns.giveUp();
     committer.end();
     PendingWrite.GiveUp pending = commit;
-    return pending == null ? new UnavailableException(why, cause) : pending.because(why, cause);
+    return pending == null
+        ? withLastThrown(new UnavailableException(why, cause))
+        : pending.because(why, cause);
   }
 }

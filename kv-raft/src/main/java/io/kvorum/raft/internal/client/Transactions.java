@@ -149,8 +149,8 @@ public final class Transactions {
 
   private static <T extends @Nullable Object> TransactionCall.Run<?, ?, T> unlessSpread(
       TransactionCall.Run<?, ?, T> last) {
-    RuntimeException thrown = last.thrown();
-    if (thrown instanceof UnavailableException && WrongShardException.isReasonOf(thrown)) {
+    if (last.thrown() instanceof UnavailableException thrown
+        && WrongShardException.isReasonOf(thrown)) {
       throw thrown;
     }
     return last;

@@ -247,12 +247,6 @@ final class DistributedBackend
                     : cut(deadline));
   }
 
-  /* Two groups may have shown two moments, and one may have had nothing left of keys that moved. */
-  @Override
-  public boolean isTorn(DistributedTransaction run) {
-    return !run.parts().isEmpty();
-  }
-
   @Override
   public boolean canCommit(DistributedTransaction run) {
     return !run.isMistaken();

@@ -77,6 +77,11 @@ public final class DistributedTransaction implements Transaction, TransactionVie
     return this;
   }
 
+  @Override
+  public boolean hasRead() {
+    return isMistaken || parts.values().stream().anyMatch(OpenTransaction::hasRead);
+  }
+
   private OpenTransaction part(String group) {
     return parts.computeIfAbsent(
         group,

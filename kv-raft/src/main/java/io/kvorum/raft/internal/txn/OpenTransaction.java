@@ -68,6 +68,7 @@ public final class OpenTransaction implements Transaction {
   private final List<KeyRange> readRanges = new ArrayList<>();
   private long bytes;
   private boolean hasToldTimestamp;
+  private boolean hasScanned; // a scan that throws leaves no range
   private @Nullable Consumer<Commit> listener;
 
   /**
@@ -107,6 +108,11 @@ public final class OpenTransaction implements Transaction {
   /** Whether it has written nothing. */
   public boolean isReadOnly() {
     return writes.isEmpty() && deferred.isEmpty();
+  }
+
+  /** See {@link TransactionView#hasRead}. */
+  public boolean hasRead() {
+    return hasToldTimestamp || hasScanned || !readKeys.isEmpty();
   }
 
   /** How long ago it began. */
@@ -295,6 +301,7 @@ public final class OpenTransaction implements Transaction {
     if (limit <= 0 || range.isEmpty()) {
       return List.of();
     }
+    hasScanned = true;
     List.copyOf(within(deferred, range).keySet()).forEach(this::resolve);
     List<KeyValue> found = new MergedScan(store, readTs).scan(range, limit, within(writes, range));
     found.replaceAll(

@@ -23,6 +23,9 @@ public interface TransactionView {
   /** Whether it has written nothing. */
   boolean isReadOnly();
 
+  /** Whether the body may have learned anything of the snapshot, if only its timestamp. */
+  boolean hasRead();
+
   /** Whether the body wants to be told the commit. */
   boolean hasListener();
 
