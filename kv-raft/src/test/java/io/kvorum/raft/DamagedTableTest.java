@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.KvException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.checkpoint.CheckpointFile;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.StoreFiles;
@@ -46,13 +47,28 @@ final class DamagedTableTest {
   }
 
   @Test
-  void aCheckFindsDamageThatIsOlderThanTheHash() throws IOException {
+  void damageThatIsOlderThanTheHashGetsIntoNoBackup() throws IOException {
     try (KvNode node = start()) {
-      damage(fill(node));
-      Path backup = node.backup(dir.resolve("backups")).path();
-      assertThatThrownBy(() -> BackupFolder.check(backup))
+      Path table = fill(node);
+      damage(table);
+      assertThatThrownBy(() -> node.backup(dir.resolve("backups")))
           .isInstanceOf(StoreCorruptException.class)
-          .hasStackTraceContaining("checksum mismatch");
+          .hasMessageContaining(table.getFileName() + " is damaged");
+      assertThat(BackupFolder.list(dir.resolve("backups"))).isEmpty();
+    }
+  }
+
+  @Test
+  void aCheckpointThatCannotBeOpenedIsNotCalledDamaged() throws IOException {
+    try (KvNode node = start()) {
+      node.kv().put(KEY, KEY);
+      node.checkpoint(PATIENCE);
+      CheckpointFile first = node.groups().first().state().machine().checkpointer().files().get(0);
+      Path manifest = first.path().resolveSibling("../MANIFEST");
+      Files.delete(manifest);
+      assertThat(first.damage()).isPresent();
+      Files.createSymbolicLink(manifest, manifest); // the open fails, as with too many open files
+      assertThatThrownBy(first::damage).hasMessageContaining("cannot be verified now");
     }
   }
 

@@ -2,6 +2,9 @@
 package io.kvorum.fsm.checkpoint;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -45,6 +48,7 @@ public final class CheckpointFile {
    * Reads the file and the manifest, and compares both with their hashes.
    *
    * @return what is wrong; empty if they are sound, or a newer checkpoint has taken their place
+   * @throws UncheckedIOException if one cannot be opened, as with too many open files
    */
   public Optional<String> damage() {
     try {
@@ -57,6 +61,9 @@ public final class CheckpointFile {
       // An installation takes the whole directory away before it names the next checkpoint.
       if (installing.getAsBoolean() || !storage.newest().equals(Optional.of(checkpoint))) {
         return Optional.empty();
+      }
+      if (e instanceof FileSystemException && !(e instanceof NoSuchFileException)) {
+        throw new UncheckedIOException(path() + " cannot be verified now: " + e.getMessage(), e);
       }
       return Optional.of("the newest checkpoint is damaged: " + e.getMessage());
     }

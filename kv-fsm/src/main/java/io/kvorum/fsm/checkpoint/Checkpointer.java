@@ -316,8 +316,8 @@ public final class Checkpointer {
   }
 
   /**
-   * Has the next checkpoint hash all files anew. All tables must have passed their block checksums:
-   * a damaged one would get a valid hash.
+   * Has the next checkpoint hash all files anew. All tables must have passed their verification: a
+   * damaged one would get a valid hash.
    */
   public void distrustHashes() {
     checkpoints.distrustNewest();

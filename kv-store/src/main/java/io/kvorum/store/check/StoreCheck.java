@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.check;
 
+import io.kvorum.api.Cancellation;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
@@ -40,9 +41,9 @@ public final class StoreCheck {
   }
 
   /**
-   * Checks the store in a directory. Takes time in proportion to the data, and 8 to 40 bytes of
-   * memory for each key and version that is indexed as garbage, and for each version of the one key
-   * under way.
+   * Checks the store in a directory, every bit of its table files included. Takes time in
+   * proportion to the data, and 8 to 40 bytes of memory for each key and version that is indexed as
+   * garbage, and for each version of the one key under way.
    *
    * @throws io.kvorum.api.StoreLockedException if the store is open
    * @throws io.kvorum.api.InvalidArgumentException if the directory holds no store
@@ -68,7 +69,7 @@ public final class StoreCheck {
   }
 
   private static Report check(StoredRecords records) {
-    records.verifyChecksums();
+    records.verifyTables(Cancellation.NEVER);
     byte[] format = records.get(StoreKeys.format());
     if (format == null || !StoreRecords.isKnownFormat(format)) {
       return new Report(0, 0, List.of("the format version is missing, or unknown"));

@@ -2,9 +2,9 @@
 package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
-import io.kvorum.store.NativePath;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.rocks.db.Database;
+import io.kvorum.store.rocks.db.TableFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,9 +14,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
-import org.rocksdb.Options;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.SstFileReader;
 
 /**
  * The table files of an open store: measures, compacts and verifies them. Public for the replica;
@@ -108,26 +105,25 @@ public final class StoreFiles {
 
   /** The table files in use. */
   public List<Path> tables() {
-    return live.reading(() -> live.get().database().tables()).stream()
-        .map(table -> Path.of(table.path(), table.fileName()))
-        .toList();
+    return inUse().stream().map(TableFile::path).toList();
   }
 
   /**
-   * Reads a table file and compares the checksum of each block. Damage does not stop the store.
+   * Reads a table file and finds any changed bit in it. Damage does not stop the store.
    *
    * @return what is wrong; empty if the file is sound, or not in use any more
+   * @throws io.kvorum.api.StoreFailedException if the file cannot be opened now
    */
   public Optional<String> damage(Path table) {
-    try (Options options = new Options();
-        SstFileReader reader = new SstFileReader(options)) {
-      reader.open(NativePath.of(table));
-      reader.verifyChecksum();
-      return Optional.empty();
-    } catch (RocksDBException e) {
-      return tables().contains(table)
-          ? Optional.of(table + " is damaged: " + e.getMessage())
-          : Optional.empty();
-    }
+    // No lease is held while the file is read, so a close does not wait for that.
+    return inUse().stream()
+        .filter(file -> file.path().equals(table))
+        .findFirst()
+        .flatMap(TableFile::damage)
+        .filter(found -> tables().contains(table));
+  }
+
+  private List<TableFile> inUse() {
+    return live.reading(() -> live.get().database().tableFiles());
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks;
 
+import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreCorruptException;
@@ -11,9 +13,12 @@ import io.kvorum.store.rocks.db.DatabaseOptions;
 import io.kvorum.store.rocks.db.FailStop;
 import io.kvorum.store.rocks.db.NativeHandle;
 import io.kvorum.store.rocks.db.RecordIterator;
+import io.kvorum.store.rocks.db.TableFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -129,15 +134,20 @@ public final class StoredRecords implements AutoCloseable {
   }
 
   /**
-   * Reads every block of every file and compares its checksum.
+   * Reads every table file and finds any changed bit in it.
    *
-   * @throws StoreCorruptException at the first that differs, naming the file
+   * @throws StoreCorruptException at the first damaged file, naming it
+   * @throws CancelledException when {@code cancel} says so, between two files
    */
-  public void verifyChecksums() {
-    try {
-      db.verifyChecksum();
-    } catch (RocksDBException e) {
-      throw FailStop.translate(database, "verifying checksums", named(shadow, e));
+  public void verifyTables(Cancellation cancel) {
+    for (LiveFileMetaData table : db.getLiveFilesMetaData()) {
+      if (cancel.isCancelled()) {
+        throw new CancelledException("the verification of " + database + " was broken off");
+      }
+      Optional<String> damage = TableFile.of(database, table).damage();
+      if (damage.isPresent()) {
+        throw new StoreCorruptException(damage.get(), null);
+      }
     }
   }
 

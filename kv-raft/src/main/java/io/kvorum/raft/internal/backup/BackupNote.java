@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.backup;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.kvorum.api.Cancellation;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
@@ -122,11 +123,18 @@ public record BackupNote(
     return path().resolve("store");
   }
 
-  /** Compares the store's files with the manifest; StoreCorruptException names one that differs. */
+  /**
+   * Compares the store's files with the manifest, and its table files with the checksums that they
+   * were written with: an earlier release may have hashed a file that was damaged already.
+   *
+   * @throws StoreCorruptException naming a file that differs
+   */
   void verifyStore() {
     try {
-      Path unused = CheckpointCheck.verify(path());
-    } catch (IOException e) {
+      try (StoredRecords records = StoredRecords.openDatabase(CheckpointCheck.verify(path()))) {
+        records.verifyTables(Cancellation.NEVER);
+      }
+    } catch (IOException | StoreCorruptException e) {
       throw damaged(path(), e);
     }
   }

@@ -59,6 +59,7 @@ final class BackupWriter implements CheckpointExport.Note {
   @Override
   public byte[] about(Path database) throws IOException {
     try (StoredRecords records = StoredRecords.openDatabase(database)) {
+      verifyTables(records);
       byte[] timestamps = records.get(StoreKeys.timestamps());
       timestamp = timestamps == null ? 0 : StoreRecords.decodeTimestamps(timestamps).lastCommitTs();
       byte[] applied = records.get(StoreKeys.applied());
@@ -79,6 +80,19 @@ final class BackupWriter implements CheckpointExport.Note {
               : BlobReads.keys(
                   (range, visitor) -> records.forEachState(range, visitor::accept), lost);
       return BackupNote.encode(timestamp, HistoryName.of(lineage), lost, keys);
+    }
+  }
+
+  /* A file may have been damaged before its checkpoint hashed it. */
+  private void verifyTables(StoredRecords copy) {
+    try {
+      copy.verifyTables(cancel);
+    } catch (StoreCorruptException e) {
+      throw new StoreCorruptException(
+          "no backup was written, because a table file of the replica is damaged; take one from"
+              + " another replica. Its copy "
+              + e.getMessage(),
+          e);
     }
   }
 

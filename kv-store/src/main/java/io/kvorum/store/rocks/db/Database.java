@@ -285,6 +285,11 @@ public final class Database implements RecordReader, AutoCloseable {
     return db.getLiveFilesMetaData();
   }
 
+  /** The same, to be verified. */
+  public List<TableFile> tableFiles() {
+    return tables().stream().map(table -> TableFile.of(Path.of(table.path()), table)).toList();
+  }
+
   /** About how many bytes of table files the records {@code from <= key < to} take. */
   public long fileBytes(byte[] from, byte[] to) {
     try (Slice start = new Slice(from);

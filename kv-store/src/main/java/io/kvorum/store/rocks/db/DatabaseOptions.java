@@ -24,6 +24,9 @@ import org.rocksdb.WriteBufferManager;
  */
 public final class DatabaseOptions implements AutoCloseable {
 
+  /** RocksDB's format version of table files, in all releases of Kvorum. */
+  static final int TABLE_FORMAT = 5;
+
   private static final int BLOOM_BITS_PER_KEY = 10;
 
   /**
@@ -65,7 +68,7 @@ public final class DatabaseOptions implements AutoCloseable {
             .setCacheIndexAndFilterBlocks(true)
             .setCacheIndexAndFilterBlocksWithHighPriority(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
-            .setFormatVersion(5);
+            .setFormatVersion(TABLE_FORMAT);
     this.family =
         natives
             .own(insertion())
@@ -143,15 +146,16 @@ public final class DatabaseOptions implements AutoCloseable {
     return options;
   }
 
-  /** How every open of ours, read-only too, reads the write-ahead logs. */
+  /** How every open of ours, read-only too, reads the write-ahead logs and notices damage. */
   private static DBOptions recovery() {
     RocksLibrary.load();
     Properties byName = new Properties();
-    // R3. This option has no setter in RocksJava; an unknown name gives null.
-    byName.setProperty("track_and_verify_wals", "true");
+    // These options have no setter in RocksJava; an unknown name gives null.
+    byName.setProperty("track_and_verify_wals", "true"); // R3
+    byName.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory"); // TableFile
     DBOptions options = DBOptions.getDBOptionsFromProps(byName);
     if (options == null) {
-      throw new IllegalStateException("this RocksDB does not know track_and_verify_wals");
+      throw new IllegalStateException("this RocksDB does not know one of " + byName.keySet());
     }
     // R4. RocksDB would try again what failed in the background, and forget the failure.
     options.setMaxBgErrorResumeCount(0);
