@@ -79,7 +79,10 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
    * one returned.
    *
    * @return the applied position the copy holds
-   * @throws StoreFailedException if it could not be written; {@code dir} may then hold a part
+   * @throws InvalidArgumentException if {@code dir} cannot be made, or its name with {@code .tmp}
+   *     appended is taken: the copy has that name while it is written
+   * @throws StoreFailedException if it could not be written; {@code dir} may then hold a part. The
+   *     store stops only if its own files are at fault
    */
   LogPosition checkpoint(Path dir);
 
@@ -104,7 +107,7 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
   /**
    * Has the listener called once, when the store has failed for good: at once if it has already,
    * else by the thread that met the failure, which may belong to the store itself. It must not
-   * block. The last one that was given counts.
+   * block. If it throws, the failure notes that as suppressed. The last one that was given counts.
    */
   void onFailure(Consumer<StoreFailedException> listener);
 }

@@ -3,6 +3,7 @@ package io.kvorum.store;
 
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeReference;
@@ -10,8 +11,11 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreOptions;
+import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +32,11 @@ public final class ArgumentChecks {
    */
   public static final ArgumentChecks OF_LOG =
       new ArgumentChecks(StoreOptions.HIGHEST_MAX_VALUE_BYTES);
+
+  /**
+   * RocksDB builds a checkpoint under its name with this suffix, and deletes what it finds there.
+   */
+  public static final String STAGING_SUFFIX = ".tmp";
 
   private final int maxValueBytes;
 
@@ -188,16 +197,27 @@ public final class ArgumentChecks {
     }
   }
 
-  /** Where a checkpoint is to be written: nothing yet, in a directory that exists. */
+  /** Where a checkpoint is to be written: nothing yet, in a directory that can take it. */
   public static void newDirectory(Path dir) {
     notNull(dir, "dir");
-    if (Files.exists(dir)) {
+    if (Files.exists(dir, LinkOption.NOFOLLOW_LINKS)) {
       throw new InvalidArgumentException(dir + " exists; a checkpoint needs a new directory");
     }
     Path parent = dir.toAbsolutePath().getParent();
     if (parent == null || !Files.isDirectory(parent)) {
       throw new InvalidArgumentException(
           parent + " is no directory; a checkpoint needs an existing parent");
+    }
+    Path staging = dir.resolveSibling(dir.getFileName() + STAGING_SUFFIX);
+    try {
+      Files.delete(Files.createDirectory(staging));
+    } catch (FileAlreadyExistsException e) {
+      throw new InvalidArgumentException(
+          staging + " exists; a checkpoint needs that name while it is written");
+    } catch (IOException e) {
+      if (!DiskError.isFull(e)) { // no mistake of the caller; the write that follows reports it
+        throw new InvalidArgumentException(dir + " cannot be made: " + DiskError.reason(e));
+      }
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.store;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -58,6 +59,17 @@ public final class DurableFiles {
   /** Fsyncs a file's content, or a directory's names. */
   public static void sync(Path path) throws IOException {
     Platform.CURRENT.sync(path);
+  }
+
+  /** Fsyncs a directory's names, also on a thread that is interrupted. */
+  public static void syncUninterruptibly(Path directory) throws IOException {
+    if (Platform.CURRENT.opensDirectories()) {
+      // An interrupt does not close this kind of channel, and force runs on the calling thread.
+      try (AsynchronousFileChannel channel =
+          AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
+        channel.force(true);
+      }
+    }
   }
 
   /**

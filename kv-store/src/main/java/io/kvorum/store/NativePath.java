@@ -2,6 +2,7 @@
 package io.kvorum.store;
 
 import io.kvorum.api.InvalidArgumentException;
+import java.nio.file.FileSystems;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
@@ -22,6 +23,10 @@ public final class NativePath {
    * @throws InvalidArgumentException if there is none
    */
   public static String of(Path path) {
+    if (!path.getFileSystem().equals(FileSystems.getDefault())) {
+      throw new InvalidArgumentException(
+          "the path " + path.toUri() + " cannot be used: RocksDB needs the default file system");
+    }
     String encoding = System.getProperty("sun.jnu.encoding", "UTF-8");
     String here = System.getProperty("user.dir");
     try {

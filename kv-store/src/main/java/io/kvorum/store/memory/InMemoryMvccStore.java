@@ -262,7 +262,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     return call(
         () -> {
           takeTurn();
-          turn.keepForBatch();
+          turn.keep();
           plain.endSharing();
           MemoryRaftBatch batch =
               new MemoryRaftBatch(content, conflicts, next -> content = next, this::release);
@@ -355,7 +355,9 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   /** Memory does not fail. */
   @Override
-  public void onFailure(Consumer<StoreFailedException> listener) {}
+  public void onFailure(Consumer<StoreFailedException> listener) {
+    ArgumentChecks.notNull(listener, "listener");
+  }
 
   @Override
   public byte @Nullable [] getRecord(byte[] key) {
@@ -470,6 +472,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     inTurn(
         now -> {
           plain.endSharing();
+          turn.keep();
           Content next = source.get();
           handles.closeAll(false);
           return next;

@@ -11,24 +11,25 @@ import org.jspecify.annotations.Nullable;
 final class WriterTurn {
 
   private final Semaphore free = new Semaphore(1);
-  private volatile @Nullable Thread batchThread;
+  private volatile @Nullable Thread keeper;
 
-  /** Waits for the turn; a thread that has a batch open would wait for itself and is refused. */
+  /** Waits for the turn; a thread that keeps it would wait for itself and is refused. */
   void take() {
-    if (Thread.currentThread().equals(batchThread)) {
+    if (Thread.currentThread().equals(keeper)) {
       throw new IllegalStateException(
-          "this thread has a raft batch open; commit or close it before another write");
+          "this thread has a raft batch open, or is inside a restore; end that before any other"
+              + " write");
     }
     free.acquireUninterruptibly();
   }
 
-  /** The holder of the turn keeps it, for a batch of the current thread. */
-  void keepForBatch() {
-    batchThread = Thread.currentThread();
+  /** The holder of the turn keeps it while code of the caller runs: in a batch, or a restore. */
+  void keep() {
+    keeper = Thread.currentThread();
   }
 
   void give() {
-    batchThread = null;
+    keeper = null;
     free.release();
   }
 }

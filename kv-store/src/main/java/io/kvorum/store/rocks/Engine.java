@@ -161,11 +161,6 @@ final class Engine implements AutoCloseable {
     failStop.onFailure(listener);
   }
 
-  /** Stops it because its files could not be read in a copy; returns what to throw. */
-  StoreFailedException failedToRead(Path copy, RocksDBException e) {
-    return failStop.fail("reading back the copy in " + copy, e);
-  }
-
   /** Stops it because of a failure that something else has met. */
   void fail(RuntimeException cause) {
     StoreFailedException unused =

@@ -118,8 +118,13 @@ final class Generations implements AutoCloseable {
     } catch (IOException e) {
       throw FailStop.translate(target, "writing a checkpoint", e);
     } catch (RocksDBException e) {
-      throw engine.failedToRead(target, e); // its table files are the engine's own
+      throw engine.database().copyFailed("reading back a checkpoint", target, e);
     }
+  }
+
+  /** Refuses a place for a checkpoint that the store may need for itself. */
+  void checkNotOwn(Path target) {
+    directory.checkNotOwn(target);
   }
 
   void deleteOthers() {
@@ -156,7 +161,7 @@ final class Generations implements AutoCloseable {
     } catch (IOException e) {
       deleteQuietly(dir, e);
       throw FailStop.translate(dir, "building a generation", e);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) { // the caller's stream may throw anything
       if (!mayBeInForce) {
         deleteQuietly(dir, e);
       }
@@ -165,7 +170,7 @@ final class Generations implements AutoCloseable {
   }
 
   /** Removes what was built in vain; what stays behind is removed by the next open. */
-  private static void deleteQuietly(Path dir, Exception cause) {
+  private static void deleteQuietly(Path dir, Throwable cause) {
     try {
       DurableFiles.deleteTree(dir);
     } catch (IOException e) {

@@ -105,6 +105,16 @@ final class LiveEngine implements AutoCloseable {
     mutex.unlock();
   }
 
+  /** Whether this thread is the only writer now. */
+  boolean isWriting() {
+    return mutex.isHeld();
+  }
+
+  /** Refuses a thread that is the only writer now. */
+  void checkNotWriting() {
+    mutex.checkNotHeld();
+  }
+
   /** Told of the first failure, at once when there was one; also of later generations. */
   void onFailure(Consumer<StoreFailedException> listener) {
     leases.enter(); // not enter(): a store that has failed is what this is about

@@ -90,6 +90,9 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   /**
    * The same with a cache of blocks that other stores use, too. The caller closes it afterwards.
+   * Public for the replica; no part of the API.
+   *
+   * @hidden
    */
   public static RocksMvccStore open(Path directory, StoreOptions options, BlockCache cache) {
     return open(directory, options, cache, Durability.of(SyncModes.resolve(options)));
@@ -144,8 +147,13 @@ public final class RocksMvccStore implements CheckpointableStore {
     return new StoreFiles(live);
   }
 
-  /** A number that RocksDB tells about itself, even after a failure. */
+  /**
+   * A number that RocksDB tells about itself, even after a failure.
+   *
+   * @throws io.kvorum.api.InvalidArgumentException if RocksDB has no such property, or it is a text
+   */
   public long property(String name) {
+    ArgumentChecks.notNull(name, "name");
     return live.looking(() -> live.get().database().property(name));
   }
 
@@ -472,6 +480,7 @@ public final class RocksMvccStore implements CheckpointableStore {
   public void compact(long minTs, Cancellation cancel) {
     ArgumentChecks.timestamp(minTs, "minTs");
     ArgumentChecks.cancellation(cancel);
+    live.checkNotWriting(); // another compaction may be waiting for this thread
     compaction.lock();
     try {
       if (!raiseForCompaction(minTs)) {
@@ -509,7 +518,10 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public LogPosition checkpoint(Path dir) {
+    ArgumentChecks.notNull(dir, "dir");
+    String unused = NativePath.of(dir);
     ArgumentChecks.newDirectory(dir);
+    generations.checkNotOwn(dir);
     return live.reading(() -> generations.copy(live.get(), dir));
   }
 
@@ -520,6 +532,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   @Override
   public void onFailure(Consumer<StoreFailedException> listener) {
+    ArgumentChecks.notNull(listener, "listener");
     live.onFailure(listener);
   }
 

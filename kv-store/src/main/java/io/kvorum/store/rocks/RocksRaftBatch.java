@@ -233,10 +233,18 @@ final class RocksRaftBatch implements RaftBatch {
   public void commit(LogPosition position) {
     run(
         () -> {
+          checkThread();
           ArgumentChecks.advances(position, engine.applied());
           engine.commitRaft(pending, position);
         });
     close();
+  }
+
+  /* Only the holder can give the write mutex back. */
+  private void checkThread() {
+    if (!live.isWriting()) {
+      throw new IllegalStateException("only the thread that opened a raft batch can end it");
+    }
   }
 
   private void run(Runnable action) {
@@ -262,6 +270,7 @@ final class RocksRaftBatch implements RaftBatch {
   @Override
   public void close() {
     if (!ended) {
+      checkThread();
       ended = true;
       live.endWriting();
     }

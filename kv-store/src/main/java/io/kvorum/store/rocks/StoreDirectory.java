@@ -154,10 +154,26 @@ public final class StoreDirectory implements AutoCloseable {
     Path temporary = directory.resolve(CURRENT_TEMPORARY);
     try {
       Files.move(temporary, directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
-      DurableFiles.sync(directory);
+      DurableFiles.syncUninterruptibly(directory); // an error here stops the store
       lock.mark(); // from now on a missing CURRENT is damage, not an open that a crash cut short
     } catch (IOException e) {
       throw FailStop.translate(generation, "putting the generation in force", e);
+    }
+  }
+
+  /** Refuses a path, whose parent exists, that is or lies in something that the store may make. */
+  void checkNotOwn(Path path) {
+    try {
+      Path absolute = path.toAbsolutePath();
+      Path real = absolute.resolveSibling(".").toRealPath().resolve(absolute.getFileName());
+      Path own = directory.toRealPath();
+      String name = real.startsWith(own) ? own.relativize(real).getName(0).toString() : "";
+      if (name.matches(ANY_GENERATION_PATTERN) || name.equals(CURRENT_TEMPORARY)) {
+        throw new InvalidArgumentException(
+            path + " lies among the files of the store; a checkpoint needs another place");
+      }
+    } catch (IOException e) {
+      throw FailStop.translate(path, "writing a checkpoint", e);
     }
   }
 

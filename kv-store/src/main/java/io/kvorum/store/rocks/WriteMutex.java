@@ -19,16 +19,27 @@ final class WriteMutex {
     this.leases = leases;
   }
 
+  /** Refuses a thread that has the mutex already, and would wait for itself. */
+  void checkNotHeld() {
+    if (isHeld()) {
+      throw new IllegalStateException(
+          "this thread has a raft batch open, or is inside a restore; end that before any other"
+              + " write");
+    }
+  }
+
+  /** Whether this thread has the mutex. */
+  boolean isHeld() {
+    return lock.isHeldByCurrentThread();
+  }
+
   /**
    * Waits for the mutex.
    *
-   * @throws IllegalStateException if this thread has it already: it has a raft batch open
+   * @throws IllegalStateException if this thread has it already
    */
   void lock() {
-    if (lock.isHeldByCurrentThread()) {
-      throw new IllegalStateException(
-          "this thread has a raft batch open; commit or close it before any other write");
-    }
+    checkNotHeld();
     boolean interrupted = false;
     try {
       while (true) {

@@ -24,6 +24,7 @@ class InMemoryContractTest
         LargeVersionContract,
         RestoreContract,
         LifeContract,
+        MistakeContract,
         BadInputContract {
 
   @TempDir Path scratch;

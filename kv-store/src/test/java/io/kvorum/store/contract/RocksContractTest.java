@@ -24,6 +24,7 @@ class RocksContractTest
         LargeVersionContract,
         RestoreContract,
         LifeContract,
+        MistakeContract,
         BadInputContract {
 
   @TempDir Path scratch;

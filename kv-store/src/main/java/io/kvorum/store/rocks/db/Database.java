@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.NativePath;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -327,8 +330,32 @@ public final class Database implements RecordReader, AutoCloseable {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(NativePath.of(dir));
     } catch (RocksDBException e) {
-      throw failStop.fail("writing a checkpoint", e);
+      throw copyFailed("writing a checkpoint", dir, e);
     }
+  }
+
+  /**
+   * Returns what to throw after an error with a copy. The store goes on if the error is about a
+   * file of the copy, unless that is a link to a damaged table file of the store's own.
+   */
+  public StoreFailedException copyFailed(String action, Path copy, RocksDBException e) {
+    String message = String.valueOf(e.getMessage());
+    boolean isOfCopy =
+        message.contains(copy + "/")
+            || message.contains(copy + ArgumentChecks.STAGING_SUFFIX)
+            || (e.getStatus() != null && e.getStatus().getCode() == Status.Code.InvalidArgument);
+    StoreFailedException failure = FailStop.translate(copy, action, e);
+    if (isOfCopy && !(failure instanceof StoreCorruptException && hasDamagedTable())) {
+      return failure instanceof StoreCorruptException
+          ? new StoreFailedException(action + " failed in " + copy + ": " + message, e)
+          : failure;
+    }
+    return failStop.fail(action, e);
+  }
+
+  private boolean hasDamagedTable() {
+    return tableFiles().stream()
+        .anyMatch(table -> table.damage().isPresent() && tableFiles().contains(table));
   }
 
   public Snapshot takeSnapshot() {
@@ -340,12 +367,19 @@ public final class Database implements RecordReader, AutoCloseable {
     snapshot.close();
   }
 
-  /** A number that RocksDB tells about itself, by its name. */
+  /**
+   * A number that RocksDB tells about itself, by its name. Touches no file.
+   *
+   * @throws InvalidArgumentException if RocksDB has no number of that name
+   */
   public long property(String name) {
     try {
       return db.getLongProperty(name);
     } catch (RocksDBException e) {
-      throw failStop.fail("reading a property", e);
+      throw new InvalidArgumentException(
+          "RocksDB has no property "
+              + name
+              + " that is a number; rocksdb.estimate-num-keys is one");
     }
   }
 

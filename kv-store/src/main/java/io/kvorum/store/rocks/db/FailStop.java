@@ -40,7 +40,11 @@ public final class FailStop {
     if (failure != null) {
       Consumer<StoreFailedException> told = listener.getAndSet(null);
       if (told != null) {
-        told.accept(failure);
+        try {
+          told.accept(failure);
+        } catch (RuntimeException e) { // the caller must still learn that the store has failed
+          failure.addSuppressed(new IllegalStateException("the failure listener threw " + e));
+        }
       }
     }
   }
