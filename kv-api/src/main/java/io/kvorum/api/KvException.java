@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  *   return "read again";
  * } catch (OutcomeUnknownException e) { // it may be committed: asking settles it
  *   RequestOutcome outcome = kv.outcomeOf(e.requestId().orElseThrow());
- *   return outcome instanceof RequestOutcome.Committed done
- *       ? "committed at " + done.commit().timestamp() + ", as it turns out"
- *       : "again";
+ *   if (outcome instanceof RequestOutcome.Committed done) {
+ *     return "committed at " + done.commit().timestamp() + ", as it turns out";
+ *   }
+ *   return outcome instanceof RequestOutcome.Forgotten ? "it is too late to know" : "again";
  * } catch (InvalidArgumentException | StoreFailedException e) { // a limit; a broken replica
  *   return "never: " + e.getMessage();
  * }

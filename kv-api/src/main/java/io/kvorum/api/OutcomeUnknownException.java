@@ -28,8 +28,8 @@ public final class OutcomeUnknownException extends KvException {
   }
 
   /**
-   * The id of the write, for {@link ReplicatedKv#outcomeOf}; present when a replica of this process
-   * threw this.
+   * The id of the write, for {@link ReplicatedKv#outcomeOf}; present when a replica or a client of
+   * this process threw this for a single commit.
    */
   public Optional<RequestId> requestId() {
     return Optional.ofNullable(requestId);

@@ -196,9 +196,10 @@ public interface ReplicatedKv {
    * replica gives the same answer, until it becomes {@link RequestOutcome.Forgotten}. If the write
    * has not taken effect yet, this call makes sure that it never will.
    *
-   * <p>Outcomes in doubt are remembered while the node that wrote is alive, and for an hour after
-   * its last sign of life, by default. This holds for a killed node, too. After more than a hundred
-   * thousand later writes a node may forget older outcomes.
+   * <p>Outcomes in doubt are remembered while the node or client that wrote is alive, and for an
+   * hour after its last sign of life, by default. This holds for a killed process, too. An outage
+   * of the group does not use that hour up. After more than a hundred thousand later writes a
+   * process may forget older outcomes. {@code Forgotten} does not mean that nothing was written.
    *
    * @throws UnavailableException if the answer was not found before the deadline
    * @throws InvalidArgumentException if no write can have this id

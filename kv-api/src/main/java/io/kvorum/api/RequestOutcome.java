@@ -36,7 +36,7 @@ public sealed interface RequestOutcome {
 
   /**
    * The outcome is no longer known, because the session of the write has expired, was closed, or
-   * never existed. The write will not be carried out from now on.
+   * never existed. The write may have been committed; it will not be carried out from now on.
    */
   record Forgotten() implements RequestOutcome {}
 }

@@ -163,7 +163,8 @@ public final class KvStateMachine extends BaseStateMachine {
       Command command = Commands.decode(bytes);
       Proposable.check(command);
       listener.proposed(command);
-      long hint = clock.hintFor(command);
+      long kept = request.getMessage() instanceof ProposalGate gate ? gate.clockHint() : 0;
+      long hint = kept == 0 ? clock.hintFor(command) : kept;
       return transaction
           .setLogData(Commands.stamp(bytes, hint, command.level()))
           .setStateMachineContext(command.withClockHint(hint))

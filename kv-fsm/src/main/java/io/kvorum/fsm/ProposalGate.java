@@ -18,6 +18,11 @@ public interface ProposalGate extends Message {
    */
   void pass();
 
+  /** The clock hint that the command must keep, however old; 0: the leader's clock is stamped. */
+  default long clockHint() {
+    return 0;
+  }
+
   /**
    * The command is committed, and waits to be applied. Must not block.
    *

@@ -90,9 +90,10 @@ class ErrorExamplesTest {
       return "read again";
     } catch (OutcomeUnknownException e) { // it may be committed: asking settles it
       RequestOutcome outcome = kv.outcomeOf(e.requestId().orElseThrow());
-      return outcome instanceof RequestOutcome.Committed done
-          ? "committed at " + done.commit().timestamp() + ", as it turns out"
-          : "again";
+      if (outcome instanceof RequestOutcome.Committed done) {
+        return "committed at " + done.commit().timestamp() + ", as it turns out";
+      }
+      return outcome instanceof RequestOutcome.Forgotten ? "it is too late to know" : "again";
     } catch (InvalidArgumentException | StoreFailedException e) { // a limit; a broken replica
       return "never: " + e.getMessage();
     }
@@ -175,6 +176,30 @@ class ErrorExamplesTest {
     assertThat(told(new RequestOutcome.Forgotten())).isEqualTo("it is too late to know");
     assertThatThrownBy(() -> told(new RequestOutcome.Refused(new KeyLockedException(new byte[1]))))
         .isInstanceOf(KeyLockedException.class);
+  }
+
+  @Test
+  void theRecipeOfTheGuidesTakesNoDoubtForAnAnswer() {
+    OutcomeUnknownException doubt = new OutcomeUnknownException("late", ID, null);
+    assertThat(save(doubt, () -> new RequestOutcome.Committed(COMMIT))).isTrue();
+    assertThat(save(doubt, RequestOutcome.NeverApplied::new)).isFalse();
+    assertThatThrownBy(() -> save(doubt, RequestOutcome.Forgotten::new)).isSameAs(doubt);
+    Supplier<RequestOutcome> outage =
+        () -> {
+          throw new UnavailableException("no leader", null);
+        };
+    assertThatThrownBy(() -> save(doubt, outage)).isSameAs(doubt);
+    OutcomeUnknownException unnamed = new OutcomeUnknownException("of several commits", null);
+    assertThatThrownBy(() -> save(unnamed, outage)).isSameAs(unnamed);
+  }
+
+  private static boolean save(OutcomeUnknownException doubt, Supplier<RequestOutcome> outcome) {
+    Supplier<Commit> put =
+        () -> {
+          throw doubt;
+        };
+    return new WritesGuide(stub(ReplicatedKv.class, "outcomeOf", put, outcome))
+        .save(new byte[1], new byte[1]);
   }
 
   private static String told(RequestOutcome given) {

@@ -10,7 +10,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.RequestOutcome;
 import io.kvorum.api.WriteConflictException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -81,12 +80,15 @@ final class TransactionsGuide {
     } catch (InvalidArgumentException e) {
       throw new IllegalStateException("a limit was exceeded, see the message", e);
     } catch (OutcomeUnknownException e) {
-      // The deadline passed with the answer under way. Asking settles it, for good.
-      return kv.outcomeOf(e.requestId().orElseThrow()) instanceof RequestOutcome.Committed;
+      return wasCommitted(e); // the deadline passed with the answer under way
     }
   }
 
   // guide ends
+
+  private boolean wasCommitted(OutcomeUnknownException doubt) {
+    return new WritesGuide(kv).wasCommitted(doubt);
+  }
 
   /** The sum of all accounts, from one state. */
   long sum(byte[] prefix) {

@@ -49,8 +49,22 @@ final class WritesGuide {
     } catch (TryLaterException | ConflictException e) {
       return false; // nothing was written
     } catch (OutcomeUnknownException e) {
-      return kv.outcomeOf(e.requestId().orElseThrow()) instanceof RequestOutcome.Committed;
+      return wasCommitted(e);
     }
+  }
+
+  /** Settles a write in doubt. Throws the same exception if the outcome stays unknown. */
+  boolean wasCommitted(OutcomeUnknownException doubt) {
+    RequestOutcome outcome;
+    try {
+      outcome = kv.outcomeOf(doubt.requestId().orElseThrow(() -> doubt));
+    } catch (TryLaterException e) {
+      throw doubt; // the outage goes on: ask again later
+    }
+    if (outcome instanceof RequestOutcome.Forgotten) {
+      throw doubt; // too late to ask: only the data can tell
+    }
+    return outcome instanceof RequestOutcome.Committed;
   }
 
   // guide ends

@@ -185,6 +185,13 @@ final class Totals {
     return record.length <= SECOND_BYTES ? 0 : ByteBuffer.wrap(record).getLong(SECOND_BYTES);
   }
 
+  /** The term whose first command has begun the grace of the leases; 0 without leases. */
+  static long term(byte[] record) {
+    return record.length <= THIRD_BYTES
+        ? 0
+        : ByteBuffer.wrap(record).getLong(THIRD_BYTES + Integer.BYTES);
+  }
+
   /** {@link #ceiling()} of a stored record. */
   static Ceiling ceiling(byte[] record) {
     if (record.length <= FOURTH_BYTES) {

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.maintenance;
 
 import io.kvorum.api.CheckpointableStore;
-import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
@@ -17,8 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,7 +37,7 @@ public final class Maintenance implements AutoCloseable {
   private static final long PROPOSAL_SECONDS = 60;
 
   private final GroupServer server;
-  private final Function<ProposalGate, CompletableFuture<RaftClientReply>> log;
+  private final OutageGate log;
   private final GroupClock clock;
   private final ClockQuestions clocks;
   private final MaintenancePlan due;
@@ -61,7 +58,7 @@ public final class Maintenance implements AutoCloseable {
    */
   public Maintenance(
       GroupServer server,
-      Function<ProposalGate, CompletableFuture<RaftClientReply>> log,
+      OutageGate log,
       PeerLinks links,
       CheckpointableStore store,
       GroupClock clock,
@@ -139,6 +136,9 @@ public final class Maintenance implements AutoCloseable {
       nextRaise = Ticker.SYSTEM.nanos() + periodNanos;
     }
     Optional<Request> request = raise.isPresent() ? raise : due.rest(millis);
+    if (request.isEmpty() && log.needsEntry(millis)) {
+      request = Optional.of(new Request.Clock(0));
+    }
     request.ifPresent(this::propose);
     return request.isPresent();
   }
@@ -148,7 +148,7 @@ public final class Maintenance implements AutoCloseable {
     proposal =
         Ticker.SYSTEM
             .orTimeout(
-                log.apply(new MaintenanceCommand(Commands.of(request))),
+                log.propose(new MaintenanceCommand(Commands.of(request), 0)),
                 PROPOSAL_SECONDS,
                 TimeUnit.SECONDS)
             .handle(

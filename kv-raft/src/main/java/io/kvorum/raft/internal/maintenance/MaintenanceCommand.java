@@ -5,7 +5,7 @@ import io.kvorum.fsm.ProposalGate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** A command whose sender does not mind whether it went into the log. */
-record MaintenanceCommand(ByteString command) implements ProposalGate {
+record MaintenanceCommand(ByteString command, long clockHint) implements ProposalGate {
 
   @Override
   public ByteString getContent() {

@@ -17,6 +17,10 @@
  * with each watermark entry, so the leader proposes the watermark that is in force until all were
  * looked at.
  *
+ * <p><b>Sessions</b> outlive an outage: the leader renews them before any other entry ({@code
+ * OutageGate}). To tell an outage from idleness, an idle group gets an entry now and then while a
+ * session is open.
+ *
  * <p><b>The collection</b> of what the watermark has passed is each replica's own business: it
  * changes no answer above the watermark and nothing that the log decides, so replicas may be at
  * different points of it ({@code GarbageCollection}).

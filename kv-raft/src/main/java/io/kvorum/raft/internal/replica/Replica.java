@@ -27,6 +27,7 @@ import io.kvorum.raft.internal.health.DiskUse;
 import io.kvorum.raft.internal.health.Health;
 import io.kvorum.raft.internal.health.Statistics;
 import io.kvorum.raft.internal.maintenance.Maintenance;
+import io.kvorum.raft.internal.maintenance.OutageGate;
 import io.kvorum.raft.internal.member.AddressLookup;
 import io.kvorum.raft.internal.member.EligibilityCheck;
 import io.kvorum.raft.internal.member.Handshake;
@@ -176,9 +177,11 @@ public final class Replica {
     this.server = seat.server();
     this.links = seat.links();
     this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
+    OutageGate log =
+        new OutageGate(state.store(), server::term, state.clock()::millis, closed::propose);
     this.submitter =
         new Submitter(
-            settings.route().apply(LeaderRoute.of(server, closed::propose, links)),
+            settings.route().apply(LeaderRoute.of(server, log::propose, links)),
             scheduler,
             new ReserveGate(host.reserve(), StoreFiles.of(state.store())::bytesOf),
             settings.maxRequests(),
@@ -247,7 +250,7 @@ public final class Replica {
     this.maintenance =
         new Maintenance(
             server,
-            closed::propose,
+            log,
             links,
             state.store(),
             state.clock(),

@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
 
 /*
  * Implementation notes. A node has one session for new writes. It is opened by the first write, and
- * kept alive until no write came for its time to live; the next write then opens another one. Its
- * window is used up when one number, under way or in doubt, has more than a window of later ones: then
+ * kept alive until no write came for its time to live; the next write then opens another one. A
+ * session with an outcome in doubt is kept alive for as long as the node runs. A session's window is
+ * used up when one number, under way or in doubt, has more than a window of later ones: then
  * it is retired and another one is opened, at the price of two entries for thousands of writes. So there
  * is no bound on the writes of a node but InFlight, and an outcome in doubt stays until its session
  * expires or RETIRED later sessions were retired.
@@ -135,7 +136,11 @@ public final class WriteSessions {
       return null;
     }
     if (session.nanosSinceSign(now) >= timeToLive.toNanos()) {
-      current = null; // it has expired, or will by itself
+      current = null;
+      if (!session.isSettled()) { // after an outage the leader has renewed it
+        retired.add(session);
+        collectEnds(ends);
+      }
       return null;
     }
     Ticket ticket = session.take(now);
@@ -202,13 +207,13 @@ public final class WriteSessions {
       long now = nanoTime.getAsLong();
       NumberedSession session = current;
       if (session != null
-          && !session.isBusy()
+          && session.isSettled()
           && session.nanosSinceUse(now) > timeToLive.toNanos()) {
         current = null; // idle: it expires by itself
       } else if (session != null) {
         keep.add(session);
       }
-      retired.stream().filter(NumberedSession::isBusy).forEach(keep::add);
+      retired.stream().filter(one -> !one.isSettled()).forEach(keep::add);
       keep.removeIf(one -> one.nanosSinceSign(now) < timeToLive.toNanos() / 3);
       collectEnds(ends);
     }

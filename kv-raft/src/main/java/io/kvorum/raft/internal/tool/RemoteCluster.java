@@ -61,8 +61,11 @@ public final class RemoteCluster implements AutoCloseable {
   private static final int BLOBS_IN_MEMORY = 4;
   private static final long CALLBACK_SECONDS = 10;
 
-  /** What a killed client has open ends after this time. */
-  private static final Duration TIME_TO_LIVE = Duration.ofMinutes(2);
+  /** The outcomes in doubt of a client that is killed or cut off stay so long, as a node's do. */
+  private static final Duration SESSION = Duration.ofHours(1);
+
+  /** The unfinished streams of a killed client end after this time. */
+  private static final Duration UPLOAD = Duration.ofMinutes(2);
 
   /** A command may read its stream from a slow pipe. */
   private static final Duration UPLOAD_OF_COMMAND = Duration.ofMinutes(10);
@@ -399,8 +402,8 @@ public final class RemoteCluster implements AutoCloseable {
             settings.bytes(),
             command,
             value,
-            TIME_TO_LIVE,
-            contact == null ? TIME_TO_LIVE : UPLOAD_OF_COMMAND),
+            SESSION,
+            contact == null ? UPLOAD : UPLOAD_OF_COMMAND),
         address == null && contact == null ? known : null);
   }
 

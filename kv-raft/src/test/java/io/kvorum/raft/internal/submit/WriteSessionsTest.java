@@ -181,6 +181,23 @@ class WriteSessionsTest {
     assertThat(sessions.ticket().join().session()).isNotSameAs(first.session());
   }
 
+  @Test
+  void aSessionInDoubtIsKeptAliveWhileItIsIdleAndAfterAnOutage() {
+    WriteSessions sessions = sessions(HOUR);
+    Ticket lost = sessions.ticket().join();
+    lost.session().inDoubt(lost);
+    for (int i = 0; i < 30; i++) {
+      pass(sessions, Duration.ofMinutes(20));
+    }
+    assertThat(count(Request.KeepAlive.class)).isEqualTo(30);
+
+    nanos.addAndGet(HOUR.multipliedBy(50).toNanos());
+    assertThat(sessions.ticket().join().session()).isNotSameAs(lost.session());
+    log.clear();
+    sessions.tick();
+    assertThat(log).containsExactly(new Request.KeepAlive(lost.session().id()));
+  }
+
   private void pass(WriteSessions sessions, Duration time) {
     nanos.addAndGet(time.toNanos());
     sessions.tick();

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.fsm.interpret;
+
+import io.kvorum.api.StoreReader;
+import io.kvorum.fsm.wire.Command;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.SessionState;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/*
+ * Implementation notes. The first entry after an outage would take the time of the log past the
+ * expiry of the sessions, and no request revives an expired one. So this command is stamped with the
+ * time at which the log stopped. It walks to the present in steps that are shorter than a session's
+ * time to live, and renews the session at each step. Every release carries these requests out alike.
+ *
+ * The first command of a term begins the grace of the leases, which would be over at the end of the
+ * walk. So then the steps are leaps, during which leases stand still.
+ */
+
+/** Makes the command that carries the open sessions over an outage. */
+public final class SessionRenewal {
+
+  /** A shorter time without an entry is never an outage. */
+  public static final long SHORTEST_OUTAGE_MILLIS = 5_000;
+
+  /** Keeps the command far below the smallest limit of an entry. */
+  static final int MOST_REQUESTS = 20_000;
+
+  /** A step ends this long before the session would. */
+  private static final long MARGIN_MILLIS = 100;
+
+  private record Session(long id, SessionState state) {
+
+    /* An owner renews after less than half of the time to live, so it survives a shorter gap. */
+    long outageMillis() {
+      return Math.max(SHORTEST_OUTAGE_MILLIS, state.timeToLiveMillis() / 4);
+    }
+  }
+
+  private SessionRenewal() {}
+
+  /**
+   * How long a time without an entry is an outage for the most sensitive session; {@link
+   * Long#MAX_VALUE} if none is open. Reads all sessions.
+   */
+  public static long outageMillis(StoreReader store) {
+    return sessions(store).stream().mapToLong(Session::outageMillis).min().orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * The command, with the clock hint that it must keep; empty if no session needs it. If it has no
+   * room for all sessions, those that expire last come first.
+   *
+   * @param term of the leader that proposes it
+   */
+  public static Optional<Command> of(StoreReader store, long term, long epochMillis) {
+    // Above the ceiling, because the leader may have closed the timestamps up to there.
+    long start = Math.max(store.lastCommitTs(), StateReads.ceiling(store).ts() + 1);
+    long from = LogTime.millisOf(start);
+    long gap = epochMillis - from;
+    List<Request> requests = new ArrayList<>();
+    SortedMap<Long, List<Request>> steps = new TreeMap<>();
+    long room = MOST_REQUESTS;
+    for (Session session : sessions(store)) {
+      long stride = session.state().timeToLiveMillis() - MARGIN_MILLIS;
+      long renewals = gap / stride + 2;
+      if (gap < session.outageMillis() || session.state().expireAt() <= start || renewals > room) {
+        continue;
+      }
+      List<Long> times = new ArrayList<>();
+      for (long time = from + stride; time < epochMillis; time += stride) {
+        times.add(time);
+      }
+      times.add(epochMillis);
+      long needed = renewals + times.stream().filter(time -> !steps.containsKey(time)).count();
+      if (needed <= room) {
+        room -= needed;
+        Request renewal = new Request.KeepAlive(session.id());
+        requests.add(renewal);
+        times.forEach(time -> steps.computeIfAbsent(time, first -> new ArrayList<>()).add(renewal));
+      }
+    }
+    Request.Clock.Kind kind = kindOfSteps(store, term);
+    steps.forEach(
+        (time, renewals) -> {
+          requests.add(new Request.Clock(LogTime.ofMillis(time), kind));
+          requests.addAll(renewals);
+        });
+    return requests.isEmpty() ? Optional.empty() : Optional.of(new Command(start, requests));
+  }
+
+  private static Request.Clock.Kind kindOfSteps(StoreReader store, long term) {
+    if (FeatureLevel.of(store) < Request.FOLLOW_LEVEL) {
+      return Request.Clock.Kind.OWN; // the log keeps no leases yet
+    }
+    byte[] totals = store.getRecord(RecordKeys.totals());
+    return totals != null && Totals.term(totals) == term
+        ? Request.Clock.Kind.FOLLOW
+        : Request.Clock.Kind.LEAP;
+  }
+
+  private static List<Session> sessions(StoreReader store) {
+    return store
+        .scanRecords(RecordKeys.all(RecordKeys.SESSION), InterpreterLimits.SESSIONS)
+        .stream()
+        .map(one -> new Session(RecordKeys.sessionOf(one.key()), SessionState.decode(one.value())))
+        .sorted(Comparator.comparingLong(session -> -session.state().expireAt()))
+        .toList();
+  }
+}
