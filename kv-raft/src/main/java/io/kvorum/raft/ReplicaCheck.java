@@ -7,7 +7,9 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.checkpoint.CheckpointCheck;
 import io.kvorum.raft.internal.blob.BlobCheck;
 import io.kvorum.raft.internal.log.RaftLogTail;
+import io.kvorum.raft.internal.member.StoredMembers;
 import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.check.StoreCheck;
@@ -16,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -37,8 +40,8 @@ public final class ReplicaCheck {
 
   /**
    * The result for one part of the data directory. That for {@code parts/}, which holds bytes of
-   * large values, counts them as keys, and as versions those that no value uses. A Raft log has a
-   * result only if it is damaged.
+   * large values, counts them as keys, and as versions those that no value uses. A Raft log, and
+   * the file {@code IDENTITY}, have a result only if they are damaged.
    */
   public record Part(Path path, StoreCheck.Report report) {}
 
@@ -126,6 +129,14 @@ public final class ReplicaCheck {
   /* Ratis keeps what belongs to a group in a directory named by its id. */
   private static List<Part> raft(Path dir) throws IOException {
     List<Part> parts = new ArrayList<>();
+    Path identity = dir.resolve(ReplicaIdentity.FILE);
+    try {
+      if (Files.exists(identity)) {
+        ReplicaIdentity unused = ReplicaIdentity.read(dir);
+      }
+    } catch (StoreCorruptException e) {
+      parts.add(new Part(identity, broken(e)));
+    }
     for (Path group : DurableFiles.list(dir.resolve("raft"))) {
       for (Path checkpoint : CheckpointCheck.checkpoints(group.resolve("sm"))) {
         parts.add(part(checkpoint, () -> checkpoint(checkpoint)));
@@ -133,6 +144,7 @@ public final class ReplicaCheck {
       Path log = group.resolve("current");
       try {
         RaftLogTail.Result unused = RaftLogTail.verify(log, NodeSettings.LONGEST_ENTRY_BYTES);
+        Map<String, String> unusedToo = StoredMembers.read(log);
       } catch (StoreCorruptException | InvalidArgumentException e) {
         parts.add(new Part(log, broken(e)));
       }

@@ -7,10 +7,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.internal.member.StoredMembers;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
+import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Properties;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -78,6 +84,70 @@ class ReplicaIdentityTest {
         .isInstanceOf(StoreCorruptException.class)
         .hasMessageContaining("does not say whose data this is");
     assertThat(file).hasContent(text);
+  }
+
+  @Test
+  void aFileThatIsCutOrChangedAnywhereIsRefused() throws IOException {
+    Path file = dir.resolve(ReplicaIdentity.FILE);
+    byte[] whole = Files.readAllBytes(file);
+    int lines = Files.readString(file).indexOf('\n');
+    for (int at = 0; at < whole.length; at++) {
+      Files.write(file, Arrays.copyOf(whole, at));
+      assertThatThrownBy(() -> ReplicaIdentity.read(dir), "cut at %d", at)
+          .isInstanceOf(StoreCorruptException.class);
+      if (at >= lines) {
+        byte[] changed = whole.clone();
+        changed[at] ^= 1;
+        Files.write(file, changed);
+        assertThatThrownBy(() -> ReplicaIdentity.read(dir), "changed at %d", at)
+            .isInstanceOf(StoreCorruptException.class);
+      }
+    }
+    isRefusedByName(file);
+  }
+
+  /** As versions up to 0.3 read and write it. */
+  @Test
+  void anEarlierVersionReadsTheFileAndWritesOneThatIsRead() throws IOException {
+    Path file = dir.resolve(ReplicaIdentity.FILE);
+    Properties properties = new Properties();
+    properties.load(new StringReader(Files.readString(file)));
+    assertThat(properties).containsEntry("replica", "n1");
+    assertThat(properties.toString()).doesNotContain("crc");
+    properties.setProperty("votesAbove", "1");
+    StringWriter text = new StringWriter();
+    properties.store(text, null);
+
+    Files.writeString(file, text.toString().strip());
+    isRefusedByName(file);
+    Files.writeString(file, text.toString());
+    itsOwnerFindsItsDataAgain();
+  }
+
+  @Test
+  void aListOfMembersThatIsCutAnywhereIsRefused() throws IOException {
+    Path file = DurableFiles.list(dir.resolve("raft")).get(0).resolve("current/raft-meta.conf");
+    byte[] whole = Files.readAllBytes(file);
+    for (int length = 0; length < whole.length; length++) {
+      Files.write(file, Arrays.copyOf(whole, length));
+      assertThatThrownBy(() -> StoredMembers.read(file.resolveSibling(".")), "cut at %d", length)
+          .isInstanceOf(StoreCorruptException.class);
+    }
+    isRefusedByName(file);
+    Files.write(file, new byte[0]);
+    isRefusedByName(file);
+    Files.delete(file); // as the refusal advises
+    itsOwnerFindsItsDataAgain();
+  }
+
+  private void isRefusedByName(Path file) {
+    assertThatThrownBy(() -> start("a: \n#b", "n1"))
+        .isInstanceOf(StoreCorruptException.class)
+        .hasMessageContaining(file.toString());
+    assertThat(ReplicaCheck.check(dir).stream().flatMap(part -> part.report().problems().stream()))
+        .singleElement()
+        .asString()
+        .contains(file.toString());
   }
 
   @Test

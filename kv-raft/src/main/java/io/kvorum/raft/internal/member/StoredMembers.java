@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.member;
 
+import io.kvorum.api.StoreCorruptException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+import org.jspecify.annotations.Nullable;
 
 /** The members of a group as its Raft log has them, read while Ratis does not run. */
 public final class StoredMembers {
@@ -26,12 +29,34 @@ public final class StoredMembers {
     return applied(log).map(StoredMembers::voters).orElse(Map.of());
   }
 
-  /** The newest entry with members that the replica has applied, or got with a checkpoint. */
+  /**
+   * The newest entry with members that the replica has applied, or got with a checkpoint.
+   *
+   * @throws StoreCorruptException if its file is cut or empty; Ratis would start without members
+   */
   public static Optional<LogEntryProto> applied(Path log) throws IOException {
     Path file = log.resolve(FILE);
-    return Files.exists(file)
-        ? Optional.of(LogEntryProto.parseFrom(Files.readAllBytes(file)))
-        : Optional.empty();
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    try {
+      LogEntryProto entry = LogEntryProto.parseFrom(Files.readAllBytes(file));
+      if (entry.getConfigurationEntry().getPeersCount() == 0) { // cut between two fields
+        throw damaged(file, null);
+      }
+      return Optional.of(entry);
+    } catch (InvalidProtocolBufferException e) {
+      throw damaged(file, e);
+    }
+  }
+
+  private static StoreCorruptException damaged(Path file, @Nullable Exception cause) {
+    return new StoreCorruptException(
+        file
+            + " is damaged: it does not name the members of the group; move the data directory away"
+            + " and start the replica again: it gets a copy from the other replicas. If the replica"
+            + " has always been alone, delete only this file",
+        cause);
   }
 
   /** The address of each voter that such an entry names. */

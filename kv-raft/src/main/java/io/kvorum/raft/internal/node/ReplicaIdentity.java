@@ -13,13 +13,14 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
-import java.io.Reader;
+import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -28,6 +29,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +51,9 @@ import org.jspecify.annotations.Nullable;
  * fencedBy    the member of another group that has called this lone founder; it starts no more
  * </pre>
  *
+ * <p>The first line is the comment {@code #crc32c=} with the checksum of all further lines, in
+ * eight hex digits. Versions up to 0.3 skip it, and write the file without it.
+ *
  * <p>The released version 0.1 knows the first two alone. A directory of that version has been there
  * from the first promise on, so it remembers. Only the owner of the directory's lock uses this.
  * Thread-safe.
@@ -57,6 +62,7 @@ public final class ReplicaIdentity implements Memory {
 
   public static final String FILE = "IDENTITY";
 
+  private static final String CHECKSUM = "#crc32c=";
   private static final String CLUSTER = "cluster";
   private static final String REPLICA = "replica";
   private static final String MEMBERS = "members";
@@ -424,7 +430,21 @@ public final class ReplicaIdentity implements Memory {
   private synchronized void write() throws IOException {
     StringWriter text = new StringWriter();
     properties.store(text, null);
-    DurableFiles.replace(file, text.toString().getBytes(StandardCharsets.UTF_8));
+    String lines = text.toString();
+    DurableFiles.replace(file, (checksumLine(lines) + lines).getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static String checksumLine(String lines) {
+    CRC32C crc = new CRC32C();
+    crc.update(lines.getBytes(StandardCharsets.UTF_8));
+    return CHECKSUM + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n";
+  }
+
+  /* Without a checksum, only a cut within a line shows. */
+  private static boolean isWhole(String text) {
+    return text.startsWith(CHECKSUM)
+        ? text.startsWith(checksumLine(text.substring(text.indexOf('\n') + 1)))
+        : text.endsWith("\n");
   }
 
   private static void compare(Path directory, Properties found, String cluster, String replica) {
@@ -470,8 +490,12 @@ public final class ReplicaIdentity implements Memory {
   }
 
   private static void read(Path file, Properties properties) throws IOException {
-    try (Reader reader = Files.newBufferedReader(file)) {
-      properties.load(reader);
+    try {
+      String text = Files.readString(file);
+      if (!isWhole(text)) {
+        throw unreadable(file, null);
+      }
+      properties.load(new StringReader(text));
       if (properties.containsKey(START)) {
         Incarnation.parse(properties.getProperty(START));
       }
@@ -489,7 +513,7 @@ public final class ReplicaIdentity implements Memory {
   private static StoreCorruptException unreadable(Path file, @Nullable Throwable cause) {
     return new StoreCorruptException(
         file
-            + " does not say whose data this is; move the directory away and start the replica"
+            + " does not say whose data this is: it was cut, changed or lost; move the directory away and start the replica"
             + " again: it gets a copy from the other replicas",
         cause);
   }
