@@ -15,10 +15,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. RocksDB writes an information log even into a database that it opens read
- * only, and it may never end on, or read past, a log whose tail an interrupted write left. So it is
- * given a directory of its own, with links to the files that it only reads, and copies of the logs up
- * to the last whole record: what an open of the store would keep.
+ * Implementation notes. RocksDB may never end on, or read past, a log whose tail an interrupted write
+ * left, and a check must not cut the log. So RocksDB is given a directory of its own, with links to the
+ * files that it only reads, and copies of the logs up to the last whole record: what an open of the
+ * store would keep.
  */
 
 /** A stand-in for a database that nobody has open: whoever opens it cannot change the original. */

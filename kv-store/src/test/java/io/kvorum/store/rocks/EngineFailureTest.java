@@ -4,6 +4,7 @@ package io.kvorum.store.rocks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.api.CheckpointableStore;
@@ -15,7 +16,9 @@ import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.store.codec.VersionBytes;
+import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.Durability;
 import io.kvorum.store.rocks.db.FailStop;
 import java.io.ByteArrayInputStream;
@@ -23,13 +26,15 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * D6 with failures that the operating system reports: the next log file is a link to a device that
@@ -48,6 +53,7 @@ class EngineFailureTest {
   @Test
   void aWriteThatTheDiskDoesNotTakeStopsIt() throws IOException {
     stopsAt("/dev/full", SyncMode.NOSYNC, "No space left");
+    assertThat(told.get(0)).hasMessageContaining("free disk space");
   }
 
   @Test
@@ -59,31 +65,53 @@ class EngineFailureTest {
    * R4: RocksDB itself goes on once a disk that was full has room again, and no setting keeps it
    * from that. The store does not.
    */
-  @Test
-  void aFullDiskThatABackgroundFlushMetStopsItThoughThereIsRoomAgain() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"direct write", "sync", "flush"})
+  void aFullDiskThatABackgroundFlushMetStopsItThoughThereIsRoomAgain(String next)
+      throws IOException {
     assumeTrue(Files.exists(Path.of("/dev/full")), "/dev/full is missing");
     Path generation = dir.resolve("gen-000001");
     StoreOptions small =
         StoreOptions.defaults().withMaxValueBytes(VALUE_BYTES).withMemoryBudget(12 << 20);
-    Engine engine =
-        Engine.create(generation, small, Durability.of(SyncMode.NOSYNC), new FailStop(generation));
-    linkNext(generation, "sst", "/dev/full");
-    assertThatThrownBy(
-            () -> {
-              int index = 0;
-              while (engine.database().property("rocksdb.background-errors") == 0) {
-                write(engine, ++index, new byte[VALUE_BYTES]); // until a memtable is full
-              }
-              try (Stream<Path> files = Files.list(generation)) {
-                for (Path link : files.filter(Files::isSymbolicLink).toList()) {
-                  Files.delete(link);
+    try (Engine engine =
+        Engine.create(
+            generation, small, Durability.of(SyncMode.NOSYNC), new FailStop(generation))) {
+      Database db = engine.database();
+      write(engine, 1, new byte[3 << 20]); // fills the memtable
+      Path table = nextTable(generation);
+      Files.createSymbolicLink(table, Path.of("/dev/full"));
+      write(engine, 2); // begins its flush
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(() -> db.property("rocksdb.background-errors") > 0);
+      await("RocksDB has flushed again")
+          .atMost(Duration.ofSeconds(30))
+          .until(() -> db.property("rocksdb.num-immutable-mem-table") == 0);
+      engine.checkWorking();
+
+      assertThatThrownBy(
+              () -> {
+                switch (next) {
+                  case "direct write" -> engine.raiseWatermark(1);
+                  case "sync" -> engine.makeDurable();
+                  default -> db.flush();
                 }
-              }
-              engine.makeDurable();
-            })
-        .isInstanceOf(StoreFailedException.class);
-    assertThatThrownBy(engine::checkWorking).isInstanceOf(StoreFailedException.class);
-    engine.close();
+              })
+          .isInstanceOf(StoreFailedException.class);
+      assertThatThrownBy(engine::checkWorking).isInstanceOf(StoreFailedException.class);
+    }
+  }
+
+  /** All files take their numbers from one counter, and a flush begins a new log first. */
+  private static Path nextTable(Path generation) throws IOException {
+    int highest =
+        DurableFiles.list(generation).stream()
+            .map(file -> file.getFileName().toString().replaceAll("\\D", ""))
+            .filter(digits -> digits.length() == 6)
+            .mapToInt(Integer::parseInt)
+            .max()
+            .orElseThrow();
+    return generation.resolve(String.format(Locale.ROOT, "%06d.sst", highest + 2));
   }
 
   /** What only the memory of the old content has is not worth a flush, and no failure of one. */

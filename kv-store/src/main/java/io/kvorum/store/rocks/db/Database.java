@@ -179,6 +179,11 @@ public final class Database implements RecordReader, AutoCloseable {
   }
 
   public void writeDirect(WriteBatch batch) {
+    try {
+      checkBackground(); // a store that takes only these writes may never flush or sync by a call
+    } catch (RocksDBException e) {
+      throw failStop.fail("writing", e);
+    }
     write(direct, batch);
   }
 
@@ -313,9 +318,10 @@ public final class Database implements RecordReader, AutoCloseable {
   }
 
   /**
-   * A flush or compaction of RocksDB's own that failed is met by the next write as a rule; after
-   * some kinds it only stops compacting. Its event listener does not help: RocksJava knows the
-   * reasons 0 to 3, and throws in a thread of RocksDB's for a flush in nowal mode, which is 5.
+   * A flush or compaction of RocksDB's own that failed is met by the next write as a rule; after a
+   * full disk it goes on, and after some kinds it only stops compacting. Its event listener does
+   * not help: RocksJava knows the reasons 0 to 3, and throws in a thread of RocksDB's for a flush
+   * in nowal mode, which is 5.
    */
   private void checkBackground() throws RocksDBException {
     long errors = db.getLongProperty("rocksdb.background-errors");

@@ -12,6 +12,7 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.store.rocks.RocksMvccStore;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -78,6 +79,44 @@ class BackgroundWorkTest {
     try (RocksMvccStore store = RocksMvccStore.open(dir, OPTIONS)) {
       store.rewriteFiles(true);
       assertThat(store.existsAt("k2".getBytes(UTF_8), MvccStore.LATEST)).isTrue();
+    }
+  }
+
+  @Test
+  void theEndOfTheProcessAbortsMergesOfAStoreThatWasOpenedAgain() throws IOException {
+    Process child =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                Ending.class.getName(),
+                dir.toString())
+            .redirectErrorStream(true)
+            .start();
+    try {
+      assertThat(new String(child.getInputStream().readAllBytes(), UTF_8))
+          .contains("merging table files failed");
+    } finally {
+      child.destroyForcibly();
+    }
+  }
+
+  /** A process that goes on merging while it ends, until a merge is aborted. */
+  static final class Ending {
+
+    private Ending() {}
+
+    public static void main(String[] args) {
+      RocksMvccStore.open(Path.of(args[0]), OPTIONS).close(); // removes the hook
+      RocksMvccStore store = RocksMvccStore.open(Path.of(args[0]), OPTIONS);
+      Runnable merges =
+          () -> {
+            for (int i = 1; i <= 2_000; i++) {
+              write(store, i);
+              store.rewriteFiles(true);
+            }
+          };
+      Runtime.getRuntime().addShutdownHook(new Thread(merges));
     }
   }
 

@@ -46,6 +46,16 @@ class DatabaseOptionsTest {
     assertThat(options)
         .as("a read loads a few KiB, also when the cache cannot hold all indexes and filters")
         .contains("index_type=kTwoLevelIndexSearch", "partition_filters=true");
+    assertThat(options)
+        .as("what TableFile verifies, and what earlier releases read")
+        .contains("file_checksum_gen_factory=FileChecksumGenCrc32cFactory", "format_version=5");
+    assertThat(options)
+        .as("bounds of memory and files; no file but tables holds data")
+        .contains(
+            "max_write_buffer_number=2",
+            "level0_stop_writes_trigger=36",
+            "max_open_files=-1",
+            "enable_blob_files=false");
   }
 
   private static List<String> optionsOf(Path generation) throws IOException {
