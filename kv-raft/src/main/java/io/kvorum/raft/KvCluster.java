@@ -5,6 +5,7 @@ import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.placement.PlacementPlan;
@@ -25,11 +26,11 @@ import java.util.function.UnaryOperator;
 
 /**
  * The state of the whole cluster, and the controls of the loop that places its replicas. Any node
- * will do for each call. All calls but {@link #status}, {@link #lastStatus} and {@link #steps} need
- * {@link KvNode.Builder#replicas}, and throw InvalidArgumentException without it. Their effect is
- * stored in the first group; they throw UnavailableException if that group does not answer, and
- * OutcomeUnknownException if the timeout passes while it stores the change. Each call may be
- * repeated.
+ * will do for each call. All calls but {@link #status}, {@link #lastStatus}, {@link #steps} and
+ * {@link #raiseFeatureLevel} need {@link KvNode.Builder#replicas}, and throw
+ * InvalidArgumentException without it. Their effect is stored in the first group; they throw
+ * UnavailableException if that group does not answer, and OutcomeUnknownException if the timeout
+ * passes while it stores the change. Each call may be repeated.
  *
  * <pre>{@code
  * KvCluster cluster = node.cluster();
@@ -255,6 +256,36 @@ public final class KvCluster {
               + "\" is invalid: 1 to 64 letters, digits, '-', '_' and '.' are allowed");
     }
     change(next -> next.putZones(host.id(), zone));
+  }
+
+  /**
+   * Raises the {@link KvNode#featureLevel feature level} of the cluster, also above a {@link
+   * KvNode.Builder#holdFeatureLevel hold}. That cannot be undone. Returns when this node has the
+   * level, at once if it has it already. The further groups follow by themselves.
+   *
+   * @throws InvalidArgumentException if this release does not know the level
+   * @throws io.kvorum.api.UpgradeIncompleteException if a node runs a release that does not know
+   *     it, or does not answer before the timeout; nothing was changed
+   * @throws UnavailableException if the first group does not confirm it before the timeout; the
+   *     level may still rise
+   */
+  public void raiseFeatureLevel(int level, Duration timeout) {
+    checkLevel(level);
+    Deadline deadline = Deadline.after(timeout);
+    first.state().serving().check();
+    first.level().raise(level, deadline);
+  }
+
+  static void checkLevel(int level) {
+    if (level < FeatureLevel.FIRST || level > FeatureLevel.NEWEST) {
+      throw new InvalidArgumentException(
+          "the feature level is "
+              + level
+              + ", this release knows "
+              + FeatureLevel.FIRST
+              + " to "
+              + FeatureLevel.NEWEST);
+    }
   }
 
   /** Has the catalog name this node as the only voter of a group that it restores. */

@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.RaftPort;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.ratis.GroupLevel;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.replica.Membership;
 import io.kvorum.raft.internal.replica.Replica;
@@ -70,13 +71,16 @@ public final class KvGroup {
   static KvGroup start(
       String name,
       Host node,
+      Replica first,
       RaftPort port,
       NodeSettings settings,
       Function<ReadProto.Scope, TimestampSource> shards)
       throws IOException {
     Opened opened = new Opened();
     try {
-      Replica replica = Replica.open(node.forGroup(settings, opened), port::add, shards, opened);
+      GroupLevel.Limit limit = new GroupLevel.Limit.Follow(first.level());
+      Replica replica =
+          Replica.open(node.forGroup(settings, opened), port::add, shards, limit, opened);
       replica.start();
       return of(name, replica);
     } catch (IOException | RuntimeException | Error e) {

@@ -258,7 +258,8 @@ public final class KvGroups {
     String name = folder.name();
     folder.endDeletion();
     KvGroup group =
-        KvGroup.start(name, host, port, settings, scope -> sharding.timestampsOf(name, scope));
+        KvGroup.start(
+            name, host, first, port, settings, scope -> sharding.timestampsOf(name, scope));
     group.replica().reportTo(first);
     return group;
   }

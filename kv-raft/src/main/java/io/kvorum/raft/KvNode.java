@@ -19,6 +19,7 @@ import io.kvorum.raft.internal.node.LoneStart;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.RaftPort;
+import io.kvorum.raft.internal.ratis.GroupLevel;
 import io.kvorum.raft.internal.replica.LocalStoreView;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.replica.SplitBrain;
@@ -102,6 +103,7 @@ public final class KvNode implements AutoCloseable {
             host,
             (itself, state, parts) -> RaftPort.open(itself, state, parts).first(),
             scope -> groups().timestampsOfFirst(scope),
+            new GroupLevel.Limit.Hold(host.settings().allowedLevel()),
             opened);
     AutoCloseable unused = opened.add(this::finishCallbacks);
     this.first = KvGroup.of(host.settings().cluster(), group);
@@ -269,9 +271,10 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * The level of the features that the group uses: 1 for those of version 0.1, 2 for 0.2, and 3 for
-   * 0.3. The group raises it by itself once all members run a release that knows the next one. From
-   * then on no replica can go back to an older release.
+   * The level of the features that the cluster uses: 1 for those of version 0.1, 2 for 0.2, and 3
+   * for 0.3 and 0.4. It rises by itself once all nodes run a release that knows the next one,
+   * unless a node {@link Builder#holdFeatureLevel holds} it. From then on no node can go back to a
+   * release of a lower level. Further groups follow the first one, and never rise above it.
    */
   public int featureLevel() {
     return first.featureLevel();
@@ -612,6 +615,18 @@ public final class KvNode implements AutoCloseable {
      */
     default Builder replicas(int count) {
       throw new UnsupportedOperationException("this builder places no replicas");
+    }
+
+    /**
+     * Keeps the cluster from rising above this {@link KvNode#featureLevel feature level} by itself,
+     * so that an upgrade can be rolled back after the last node. One node with this setting holds
+     * the whole cluster; give it to all, so that the hold outlasts the removal of any. {@link
+     * KvCluster#raiseFeatureLevel} overrides it. A level that is higher already stays.
+     *
+     * @param level from 1 to the newest level of this release
+     */
+    default Builder holdFeatureLevel(int level) {
+      throw new UnsupportedOperationException("this builder holds no feature level");
     }
 
     /**

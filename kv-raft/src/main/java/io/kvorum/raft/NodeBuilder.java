@@ -92,6 +92,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
   private Transport transport = Transport.PLAIN;
   private List<String> join = List.of();
   private int replicas;
+  private @Nullable Integer heldLevel;
   private List<String> seeds = List.of();
   private @Nullable NodeListener listener;
   private @Nullable Function<String, Optional<String>> addresses;
@@ -167,6 +168,13 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
           "replicas is " + count + ", allowed are 1 to " + MOST_REPLICAS);
     }
     replicas = count;
+    return this;
+  }
+
+  @Override
+  public KvNode.Builder holdFeatureLevel(int level) {
+    KvCluster.checkLevel(level);
+    heldLevel = level;
     return this;
   }
 
@@ -462,6 +470,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
         transport,
         addresses,
         replicas,
+        heldLevel,
         GroupProfile.first(options));
   }
 

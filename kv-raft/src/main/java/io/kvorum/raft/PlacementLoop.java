@@ -275,7 +275,7 @@ final class PlacementLoop {
               + ")");
       return;
     } else if (FeatureLevel.of(first.state().store()) < Request.PLACEMENT_LEVEL) {
-      placement.tell("waiting: not all members are upgraded");
+      placement.tell("waiting: not all members are upgraded, or the feature level is held");
       return;
     }
     PlacementProto.Builder next = catalog.content().toBuilder();

@@ -19,7 +19,9 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.Executor;
 
-/** Answers the calls of {@code kv} about the whole cluster: its routes and its placement. */
+/**
+ * Answers the calls of {@code kv} about the whole cluster: its routes, its placement and its level.
+ */
 final class RouteCalls {
 
   private RouteCalls() {}
@@ -33,6 +35,17 @@ final class RouteCalls {
     dispatcher.onCall(KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment()));
     dispatcher.onCall(KindCase.GROUP_STEP, threads, call -> take(groups, call.getGroupStep()));
     dispatcher.onCall(KindCase.DRAIN, threads, call -> drain(groups.cluster(), call.getDrain()));
+    dispatcher.onCall(
+        KindCase.RAISE_LEVEL,
+        threads,
+        call -> {
+          groups
+              .cluster()
+              .raiseFeatureLevel(
+                  (int) call.getRaiseLevel().getFirst(),
+                  Duration.ofMillis(call.getRaiseLevel().getSecond()));
+          return ResultProto.newBuilder();
+        });
     dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
     dispatcher.onCall(
         KindCase.MOVE,

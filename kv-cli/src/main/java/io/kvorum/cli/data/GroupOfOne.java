@@ -60,6 +60,7 @@ final class GroupOfOne implements KeySpace {
             .dataDir(dir)
             .cluster(owner.cluster())
             .peer(owner.replica(), "127.0.0.1:" + freePort())
+            .holdFeatureLevel(1) // the service decides when its level rises
             .start();
     try {
       node.awaitLeader(ELECTION);

@@ -8,7 +8,7 @@ import io.kvorum.fsm.wire.Commands;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all replicas of a group can do, as a number. The log raises it once each member runs a
+ * What all replicas of a group can do, as a number. The log raises it only after each member runs a
  * release that knows the next one, and it never falls; so it is the same on all replicas, and in
  * each checkpoint. A request that came with level 2 is in no log below level 2.
  */

@@ -5,6 +5,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
 import io.kvorum.fsm.checkpoint.LogTail;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.client.WriteLimits;
 import io.kvorum.raft.internal.log.BoundedTail;
 import io.kvorum.raft.internal.submit.LeaderRoute;
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param addresses the user's code that tells where a member is reached, by name; null when the
  *     names in the settings are enough
  * @param replicas how many voters each group is to have; 0: the operator changes the members
+ * @param heldLevel the feature level above which the cluster does not rise by itself; null: none
  * @param profile what sets the group apart from the others of its node
  * @param route stands around the node's ways into the log, to put faults into it
  */
@@ -73,6 +75,7 @@ public record NodeSettings(
     Transport transport,
     @Nullable Function<String, Optional<String>> addresses,
     int replicas,
+    @Nullable Integer heldLevel,
     GroupProfile profile) {
 
   /** The longest value that fits into a log entry, whatever the store allows. */
@@ -175,6 +178,11 @@ public record NodeSettings(
     return with(self, members, group, Bootstrap.CALLED);
   }
 
+  /** The highest feature level to which this node lets the first group rise by itself. */
+  public int allowedLevel() {
+    return heldLevel == null ? FeatureLevel.NEWEST : heldLevel;
+  }
+
   /** Whether the group has members that stay learners: the first one, if replicas are placed. */
   public boolean keepsLearners() {
     return replicas > 0 && profile.name() == null;
@@ -221,6 +229,7 @@ public record NodeSettings(
         transport,
         addresses,
         replicas,
+        heldLevel,
         GroupProfile.further(name));
   }
 
@@ -258,6 +267,7 @@ public record NodeSettings(
         transport,
         addresses,
         replicas,
+        heldLevel,
         profile);
   }
 }

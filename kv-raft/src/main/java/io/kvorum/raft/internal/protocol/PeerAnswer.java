@@ -92,7 +92,7 @@ public sealed interface PeerAnswer {
    * What the answering replica's host and release are like.
    *
    * @param epochMillis the clock, in milliseconds since 1970
-   * @param level the highest feature level that the release can do, see {@code
+   * @param level the highest feature level to which the replica lets its group rise, see {@code
    *     io.kvorum.fsm.interpret.FeatureLevel}
    */
   record Clock(long epochMillis, int level) implements PeerAnswer {}

@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,19 +19,25 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The {@link FeatureLevel} of the group: has the log raise it when all members can do more, and
- * tells who holds it back. It asks the members for their releases only until the group can do all
- * that this replica can. Any thread; blocks only where it says so.
+ * The {@link FeatureLevel} of the group: has the log raise it as far as all members allow, and
+ * tells who keeps it down. Any thread; blocks only where it says so.
+ *
+ * <p>Invariants: (1) a group rises by itself only to a level that each member {@link #allowed
+ * allows}. Leaders of 0.2 and 0.3 obey that too: they take the answer for the member's release. (2)
+ * A replica of a further group allows the level that its node's first group has reached, so no
+ * group rises above the first.
  */
 public final class GroupLevel {
 
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // only a leader lacks
+  private static final long FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50); // asks nobody
   private static final long ANSWER_MILLIS = 1_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -46,31 +53,101 @@ public final class GroupLevel {
     }
   }
 
+  /** The bound that a node sets to the level of one of its groups. */
+  public sealed interface Limit {
+
+    /** Of a node that holds no level. */
+    Limit NONE = new Hold(FeatureLevel.NEWEST);
+
+    /** The highest level to which the group may rise by itself now. */
+    int level();
+
+    /** Of the first group: the operator's setting. */
+    record Hold(int level) implements Limit {}
+
+    /** Of a further group: the level of the first one. */
+    record Follow(GroupLevel first) implements Limit {
+      @Override
+      public int level() {
+        return first.stored.known();
+      }
+    }
+  }
+
+  /* What a member allows, and what its release knows; both are 0 if it does not answer. */
+  private record Offer(int allowed, int known) {
+
+    static final Offer SILENT = new Offer(0, 0);
+
+    String reason() {
+      if (known == 0) {
+        return "does not answer";
+      } else if (allowed < known) {
+        return "holds level " + allowed;
+      }
+      return known == FeatureLevel.FIRST ? "runs version 0.1" : "runs an older version";
+    }
+  }
+
+  private final String self;
   private final Stored stored;
+  private final Limit limit;
   private final Supplier<Set<String>> others;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final BooleanSupplier leads;
   private final IntFunction<CompletableFuture<?>> raise;
   private final Scheduler scheduler;
 
   private volatile int reached = FeatureLevel.FIRST;
-  private volatile SortedMap<String, String> holdBack = new TreeMap<>();
+  private volatile SortedMap<String, Offer> offers = new TreeMap<>(); // of the last round
 
   /**
-   * @param others the members without this one, by name
+   * @param self the name of this replica
+   * @param others the members without this one, by name, learners included
    * @param ask asks one of them
-   * @param raise has the log raise it, if this replica leads; ends when that is done or has failed
+   * @param leads whether this replica is the leader
+   * @param raise has the log raise it; ends when that is done or has failed
    */
   public GroupLevel(
+      String self,
       Stored stored,
+      Limit limit,
       Supplier<Set<String>> others,
       BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
+      BooleanSupplier leads,
       IntFunction<CompletableFuture<?>> raise,
       Scheduler scheduler) {
+    this.self = self;
     this.stored = stored;
+    this.limit = limit;
     this.others = others;
     this.ask = ask;
+    this.leads = leads;
     this.raise = raise;
     this.scheduler = scheduler;
+  }
+
+  /** Of a group on other nodes, which raise it. */
+  public static GroupLevel remote(Stored stored, Scheduler scheduler) {
+    return new GroupLevel(
+        "",
+        stored,
+        Limit.NONE,
+        Set::of,
+        (peer, request) -> CompletableFuture.failedFuture(new IllegalStateException(peer)),
+        () -> false,
+        to -> CompletableFuture.completedFuture(null),
+        scheduler);
+  }
+
+  /** The level to which this replica lets its group rise, as it tells the other members. */
+  public int allowed() {
+    return has(FeatureLevel.NEWEST) ? FeatureLevel.NEWEST : Math.max(reached, limit.level());
+  }
+
+  /** The members that keep the group below the newest level, each with its reason; may be empty. */
+  public String obstacles() {
+    return has(FeatureLevel.NEWEST) ? "" : describe(below(FeatureLevel.NEWEST));
   }
 
   /** Begins; once. It ends with the timer. */
@@ -93,7 +170,7 @@ public final class GroupLevel {
 
   /**
    * Completes when the group has the level. Fails at the deadline, with UpgradeIncompleteException
-   * if members are too old for it.
+   * if members are too old for it, or hold a lower one.
    */
   public CompletableFuture<Void> reach(int level, Deadline deadline) {
     CompletableFuture<Void> end = new CompletableFuture<>();
@@ -107,85 +184,156 @@ public final class GroupLevel {
         end.complete(null);
       } else if (deadline.hasPassed()
           || scheduler.after(POLL_NANOS, () -> await(level, deadline, end)) == null) {
-        end.completeExceptionally(refusal());
+        end.completeExceptionally(refusal(below(level)));
       }
     } catch (RuntimeException e) { // the store is closed, or has failed
       end.completeExceptionally(e);
     }
   }
 
-  private KvException refusal() {
-    SortedMap<String, String> old = holdBack;
-    if (old.isEmpty()) {
+  /**
+   * Raises the level whatever the members hold, and waits until this replica has it.
+   *
+   * @throws UpgradeIncompleteException if a member is too old for it, or is silent until the
+   *     deadline; nothing was changed
+   * @throws UnavailableException if the group does not confirm it in time; it may still rise
+   */
+  public void raise(int level, Deadline deadline) {
+    while (!has(level)) {
+      SortedMap<String, Offer> old = askAll().join(); // bounded, and never fails
+      old.values().removeIf(offer -> offer.known() >= level);
+      if (old.isEmpty()) {
+        CompletableFuture<?> sent = raise.apply(level).handle((reply, error) -> level);
+        Object unused = Waiting.until(deadline, sent, (why, cause) -> unconfirmed(level));
+      } else if (deadline.hasPassed() || old.values().stream().anyMatch(each -> each.known() > 0)) {
+        throw refusal(old);
+      }
+      if (!has(level)) {
+        if (old.isEmpty() && deadline.hasPassed()) {
+          throw unconfirmed(level);
+        }
+        Waiting.pause(POLL_NANOS, "while the feature level was raised");
+      }
+    }
+  }
+
+  private static KvException unconfirmed(int level) {
+    return new UnavailableException(
+        "the first group has not confirmed feature level "
+            + level
+            + " in time; it may still rise, and the call can be repeated",
+        null);
+  }
+
+  /* A further group waits for the first one before it waits for its own members. */
+  private SortedMap<String, Offer> below(int level) {
+    if (limit instanceof Limit.Follow follow && !follow.first().has(level)) {
+      return follow.first().below(level);
+    }
+    SortedMap<String, Offer> found = new TreeMap<>(offers);
+    found.put(self, new Offer(allowed(), FeatureLevel.NEWEST));
+    found.values().removeIf(offer -> offer.allowed() >= level);
+    return found;
+  }
+
+  private static String describe(SortedMap<String, Offer> members) {
+    return members.entrySet().stream()
+        .map(member -> member.getKey() + " " + member.getValue().reason())
+        .collect(Collectors.joining(", "));
+  }
+
+  private static KvException refusal(SortedMap<String, Offer> members) {
+    if (members.isEmpty()) {
       return new UnavailableException(
           "the group has not agreed yet on what all its replicas can do, because no leader was"
               + " there for long enough; nothing was written",
           null);
     }
+    boolean isHeld = members.values().stream().allMatch(offer -> offer.allowed() < offer.known());
     return new UpgradeIncompleteException(
-        "not all replicas of the group know this feature: "
-            + old.entrySet().stream()
-                .map(member -> member.getKey() + " " + member.getValue())
-                .collect(Collectors.joining(", "))
-            + "; upgrade or remove them. Nothing was written",
-        List.copyOf(old.keySet()));
+        isHeld
+            ? "this needs a higher feature level: "
+                + describe(members)
+                + "; raise the level. Nothing was written"
+            : "not all replicas of the group know this feature: "
+                + describe(members)
+                + "; upgrade or remove them. Nothing was written",
+        List.copyOf(members.keySet()));
   }
 
   /* One round of questions; the next begins when it has ended. */
   private void look() {
     if (has(FeatureLevel.NEWEST)) {
       return;
+    } else if (limit instanceof Limit.Follow && has(limit.level())) {
+      scheduler.later(FOLLOW_NANOS, this::look);
+      return;
     }
-    Map<String, CompletableFuture<Integer>> levels = new TreeMap<>();
-    others.get().forEach(peer -> levels.put(peer, levelOf(peer)));
     CompletableFuture<Void> unused =
-        CompletableFuture.allOf(levels.values().toArray(CompletableFuture<?>[]::new))
-            .thenCompose(nothing -> raiseTo(judge(levels)))
+        askAll()
+            .thenCompose(this::raiseAsAllowed)
             .handle(
                 (nothing, e) -> { // whatever was in the way: it is tried again
-                  scheduler.later(holdBack.isEmpty() ? SOON_NANOS : PERIOD_NANOS, this::look);
+                  scheduler.later(isAllowedByAll() ? SOON_NANOS : PERIOD_NANOS, this::look);
                   return null;
                 });
   }
 
-  /* 0: it does not answer. */
-  private CompletableFuture<Integer> levelOf(String peer) {
+  private boolean isAllowedByAll() {
+    return offers.values().stream().allMatch(offer -> offer.allowed() > reached)
+        && (limit instanceof Limit.Follow || limit.level() > reached);
+  }
+
+  private CompletableFuture<?> raiseAsAllowed(SortedMap<String, Offer> told) {
+    offers = told;
+    int level = told.values().stream().map(Offer::allowed).reduce(allowed(), Math::min);
+    return has(level) || !leads.getAsBoolean()
+        ? CompletableFuture.completedFuture(null)
+        : raise.apply(level);
+  }
+
+  private CompletableFuture<SortedMap<String, Offer>> askAll() {
+    Map<String, CompletableFuture<Offer>> asked = new TreeMap<>();
+    others.get().forEach(peer -> asked.put(peer, offerOf(peer)));
+    return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            nothing -> {
+              SortedMap<String, Offer> told = new TreeMap<>();
+              asked.forEach((peer, offer) -> told.put(peer, offer.join()));
+              return told;
+            });
+  }
+
+  private CompletableFuture<Offer> offerOf(String peer) {
+    return askBriefly(peer, new PeerRequest.Clock())
+        .thenCompose(
+            answer -> {
+              if (!(answer instanceof PeerAnswer.Clock told)) {
+                return CompletableFuture.completedFuture(
+                    answer instanceof PeerAnswer.Refused no && no.refusal() == Refusal.INVALID
+                        ? new Offer(FeatureLevel.FIRST, FeatureLevel.FIRST)
+                        : Offer.SILENT);
+              }
+              return told.level() >= FeatureLevel.NEWEST
+                  ? CompletableFuture.completedFuture(new Offer(told.level(), told.level()))
+                  : withRelease(peer, told.level());
+            })
+        .exceptionally(e -> Offer.SILENT);
+  }
+
+  /* A hold and an older release give the same first answer. */
+  private CompletableFuture<Offer> withRelease(String peer, int allowed) {
+    return askBriefly(peer, new PeerRequest.AskMembers())
+        .thenApply(
+            answer ->
+                answer instanceof PeerAnswer.Members told
+                    ? new Offer(allowed, told.level())
+                    : Offer.SILENT);
+  }
+
+  private CompletableFuture<PeerAnswer> askBriefly(String peer, PeerRequest request) {
     return scheduler
         .ticker()
-        .orTimeout(ask.apply(peer, new PeerRequest.Clock()), ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-        .thenApply(GroupLevel::level)
-        .exceptionally(e -> 0);
-  }
-
-  private static int level(PeerAnswer answer) {
-    if (answer instanceof PeerAnswer.Clock told) {
-      return told.level();
-    }
-    boolean isFirst =
-        answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID;
-    return isFirst ? FeatureLevel.FIRST : 0;
-  }
-
-  private CompletableFuture<?> raiseTo(int level) {
-    return has(level) ? CompletableFuture.completedFuture(null) : raise.apply(level);
-  }
-
-  /* What all members can do. */
-  private int judge(Map<String, CompletableFuture<Integer>> levels) {
-    SortedMap<String, String> old = new TreeMap<>();
-    int all = FeatureLevel.NEWEST;
-    for (Map.Entry<String, CompletableFuture<Integer>> member : levels.entrySet()) {
-      int level = member.getValue().join();
-      all = Math.min(all, level);
-      if (level == 0) {
-        old.put(member.getKey(), "does not answer");
-      } else if (level < FeatureLevel.NEWEST) {
-        old.put(
-            member.getKey(),
-            level == FeatureLevel.FIRST ? "runs version 0.1" : "runs an older version");
-      }
-    }
-    holdBack = old;
-    return all;
+        .orTimeout(ask.apply(peer, request), ANSWER_MILLIS, TimeUnit.MILLISECONDS);
   }
 }

@@ -133,13 +133,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             limits.commandBytes(),
             limits.sessionTimeToLive(),
             times -> {});
-    this.level =
-        new GroupLevel(
-            new RemoteLevel(members),
-            Set::of,
-            links::ask,
-            to -> CompletableFuture.completedFuture(null),
-            scheduler);
+    this.level = GroupLevel.remote(new RemoteLevel(members), scheduler);
     this.writes =
         new GroupWrites(
             submitter,

@@ -61,7 +61,7 @@ record PeerHandlers(
                 : handshake.answer(greeting));
     dispatcher.atOnce(
         PeerRequest.Clock.class,
-        (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), FeatureLevel.NEWEST));
+        (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), replica.level().allowed()));
     dispatcher.atOnce(PeerRequest.Digest.class, (digest, sender) -> digest(digest.window()));
     dispatcher.atOnce(
         PeerRequest.AskCondition.class, (ask, sender) -> replica.health().condition());

@@ -74,6 +74,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -149,13 +151,19 @@ public final class Replica {
    *
    * @param shards finds the timestamps of clients that read the group as a part of the sharded
    *     store
+   * @param limit bounds the feature level of the group
    * @param opened gets what is opened; {@link #close} closes all of it, also what was there before
    */
   public static Replica open(
-      Host host, Seating seating, Function<ReadProto.Scope, TimestampSource> shards, Opened opened)
+      Host host,
+      Seating seating,
+      Function<ReadProto.Scope, TimestampSource> shards,
+      GroupLevel.Limit limit,
+      Opened opened)
       throws IOException {
     ReplicaState state = ReplicaState.open(host, opened);
-    Replica replica = new Replica(host, state, seating.take(host, state, opened), shards, opened);
+    Replica replica =
+        new Replica(host, state, seating.take(host, state, opened), shards, limit, opened);
     Scheduler unused = opened.add(host.scheduler()); // so that no task begins on a closed store
     return replica;
   }
@@ -165,6 +173,7 @@ public final class Replica {
       ReplicaState state,
       GroupSeat seat,
       Function<ReadProto.Scope, TimestampSource> shards,
+      GroupLevel.Limit limit,
       Opened opened) {
     this.seat = seat;
     this.opened = opened;
@@ -220,9 +229,12 @@ public final class Replica {
     handshake.include(seat.members()::learners);
     this.level =
         new GroupLevel(
+            host.id(),
             () -> FeatureLevel.of(state.store()),
-            membership::others,
+            limit,
+            this::othersAndLearners,
             links::ask,
+            server::isReadyLeader,
             this::raiseLevel,
             scheduler);
     this.partSource = new BlobSource(host.blobs(), true, membership::others, links::ask);
@@ -322,7 +334,7 @@ public final class Replica {
             kv,
             backupSource,
             new Relocation(largeReads, writes, host.threads().users()),
-            new ReplicaReport(host, state, server, membership, health)::lines,
+            new ReplicaReport(host, state, server, membership, health, level)::lines,
             scheduler);
     readCalls.register(dispatcher);
     operatorCalls.register(dispatcher, readCalls, host.threads().users());
@@ -435,10 +447,13 @@ public final class Replica {
     return links.ask(replica, request);
   }
 
+  private Set<String> othersAndLearners() {
+    Set<String> others = new TreeSet<>(membership.all().keySet());
+    others.remove(server.self());
+    return others;
+  }
+
   private CompletableFuture<?> raiseLevel(int to) {
-    if (!server.isReadyLeader()) {
-      return CompletableFuture.completedFuture(null);
-    }
     Request raise =
         to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)
             ? new Request.BeginHistory(UUID.randomUUID(), 0, FirstCommand.time(server.log()))
@@ -593,6 +608,10 @@ public final class Replica {
 
   public Membership membership() {
     return membership;
+  }
+
+  public GroupLevel level() {
+    return level;
   }
 
   public Backups backups() {

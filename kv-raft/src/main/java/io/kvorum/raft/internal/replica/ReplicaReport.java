@@ -5,6 +5,7 @@ import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.health.Health;
 import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.ratis.GroupLevel;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.time.Instant;
@@ -14,7 +15,12 @@ import java.util.Objects;
 
 /** What a replica tells an operator of itself; it asks nobody. */
 record ReplicaReport(
-    Host host, ReplicaState state, GroupServer server, Membership membership, Health health) {
+    Host host,
+    ReplicaState state,
+    GroupServer server,
+    Membership membership,
+    Health health,
+    GroupLevel level) {
 
   /** One line for each thing, by its name. */
   Map<String, String> lines() {
@@ -34,6 +40,10 @@ record ReplicaReport(
     lines.put("clock", Instant.ofEpochMilli(state.clock().millis()).toString());
     lines.put("max_value_bytes", String.valueOf(host.settings().storeOptions().maxValueBytes()));
     lines.put("feature_level", String.valueOf(FeatureLevel.of(state.store())));
+    Integer hold = host.settings().heldLevel();
+    lines.put("feature_level_hold", Objects.toString(hold, "none"));
+    String obstacles = level.obstacles();
+    lines.put("feature_level_waits_for", obstacles.isEmpty() ? "nothing" : obstacles);
     lines.put("history", Objects.toString(host.directory().identity().history(), "none"));
     lines.put("disk_low", String.valueOf(host.reserve().isLow()));
     lines.put("failure", state.serving().failure().map(String::valueOf).orElse("none"));

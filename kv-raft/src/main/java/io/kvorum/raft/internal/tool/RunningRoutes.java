@@ -120,6 +120,14 @@ public final class RunningRoutes {
     Object unused = ask(CallEffect.CHANGES, CallProto.newBuilder().setDrain(drain));
   }
 
+  /** See {@link io.kvorum.raft.KvCluster#raiseFeatureLevel}. */
+  public void raiseFeatureLevel(int level) {
+    Object unused =
+        ask(
+            CallEffect.CHANGES,
+            CallProto.newBuilder().setRaiseLevel(Protos.pair(level, timeout.toMillis())));
+  }
+
   private ResultProto ask(CallEffect effect, CallProto.Builder call) {
     Deadline deadline = Deadline.after(timeout.plus(GRACE));
     return nodes.withOne(

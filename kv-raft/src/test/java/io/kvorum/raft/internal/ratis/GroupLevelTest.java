@@ -15,6 +15,7 @@ import io.kvorum.fsm.interpret.Interpreter;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -24,8 +25,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,13 +45,20 @@ final class GroupLevelTest {
   private final ManualClock clock = new ManualClock();
   private final Scheduler scheduler = clock.scheduler();
   private final Map<String, CompletableFuture<PeerAnswer>> others = new ConcurrentHashMap<>();
-  private final GroupLevel level =
-      new GroupLevel(
-          () -> FeatureLevel.of(store),
-          others::keySet,
-          (peer, question) -> answerOf(peer),
-          this::raise,
-          scheduler);
+  private final Map<String, Integer> releases = new ConcurrentHashMap<>();
+  private GroupLevel level = of(GroupLevel.Limit.NONE);
+
+  private GroupLevel of(GroupLevel.Limit limit) {
+    return new GroupLevel(
+        "n1",
+        () -> FeatureLevel.of(store),
+        limit,
+        others::keySet,
+        this::answerOf,
+        () -> true,
+        this::raise,
+        scheduler);
+  }
 
   @AfterEach
   void close() {
@@ -59,7 +70,12 @@ final class GroupLevelTest {
     others.put(peer, CompletableFuture.completedFuture(answer));
   }
 
-  private CompletableFuture<PeerAnswer> answerOf(String peer) {
+  private CompletableFuture<PeerAnswer> answerOf(String peer, PeerRequest question) {
+    if (question instanceof PeerRequest.AskMembers) {
+      return CompletableFuture.completedFuture(
+          new PeerAnswer.Members(
+              new UUID(0, 0), peer, Objects.requireNonNull(releases.get(peer)), new TreeMap<>()));
+    }
     return Objects.requireNonNull(others.get(peer)).copy();
   }
 
@@ -101,6 +117,49 @@ final class GroupLevelTest {
     answers("n4", THIS_RELEASE);
     reach();
     assertThat(FeatureLevel.of(store)).isEqualTo(FeatureLevel.NEWEST);
+  }
+
+  @Test
+  void tellsAHoldFromAnOlderRelease() {
+    answers("n2", new PeerAnswer.Clock(0, 1));
+    releases.put("n2", FeatureLevel.NEWEST);
+    answers("n3", new PeerAnswer.Clock(0, 2));
+    releases.put("n3", 2);
+    level.start();
+    assertThatThrownBy(this::reach).cause().hasMessageContaining("n2 holds level 1; raise");
+    assertThat(level.obstacles()).isEqualTo("n2 holds level 1, n3 runs an older version");
+
+    assertThatThrownBy(() -> level.raise(3, scheduler.deadline(TIMEOUT)))
+        .isInstanceOfSatisfying(
+            UpgradeIncompleteException.class, e -> assertThat(e.members()).containsExactly("n3"));
+    assertThat(FeatureLevel.of(store)).isEqualTo(1);
+    level.raise(2, scheduler.deadline(TIMEOUT));
+    assertThat(FeatureLevel.of(store)).isEqualTo(2);
+  }
+
+  @Test
+  void risesToItsOwnHoldAndNoFurther() {
+    answers("n2", THIS_RELEASE);
+    level = of(new GroupLevel.Limit.Hold(2));
+    level.start();
+    reach();
+    assertThat(FeatureLevel.of(store)).isEqualTo(2);
+    assertThat(level.allowed()).isEqualTo(2);
+    assertThat(level.obstacles()).isEqualTo("n1 holds level 2");
+  }
+
+  @Test
+  void aFurtherGroupFollowsTheFirstOne() {
+    AtomicInteger first = new AtomicInteger(1);
+    answers("n2", THIS_RELEASE);
+    level = of(new GroupLevel.Limit.Follow(GroupLevel.remote(first::get, scheduler)));
+    level.start();
+    for (int next = 1; next <= FeatureLevel.NEWEST; next++) {
+      first.set(next);
+      clock.advance(TIMEOUT);
+      assertThat(FeatureLevel.of(store)).isEqualTo(next);
+      assertThat(level.allowed()).isEqualTo(next);
+    }
   }
 
   @Test
