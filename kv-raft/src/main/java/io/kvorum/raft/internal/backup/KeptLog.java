@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * log.
  *
  * <p>Invariants: (1) the noted end is never beyond the durable entries. (2) Only bytes behind both
- * the noted end and the last whole entry are cut off.
+ * the noted end and the last whole entry are cut off. (3) Below feature level 3, each file that is
+ * begun has version 1.
  */
 final class KeptLog implements AutoCloseable {
 
@@ -83,9 +84,14 @@ final class KeptLog implements AutoCloseable {
       note(folder, earlier, run);
     }
     this.writer =
-        tip != null && tip.end().version() == LogFile.VERSION
-            ? new LogFile.Writer(tip.file(), tip.end().bytes())
-            : LogFile.at(folder, last).create();
+        tip != null && tip.end().version() >= version()
+            ? new LogFile.Writer(tip.file(), tip.end().version(), tip.end().bytes())
+            : LogFile.at(folder, last).create(version());
+  }
+
+  /* A group without a history is below feature level 3, and may go back to release 0.2. */
+  private int version() {
+    return run.history().isNone() ? LogFile.FIRST_VERSION : LogFile.VERSION;
   }
 
   /** Begins a run after a backup. */
@@ -136,13 +142,12 @@ final class KeptLog implements AutoCloseable {
               }
               return true;
             });
-    Optional<LogRun> run;
-    if (end.version() == 1) { // its writer has noted no run
+    Optional<LogRun> run = plan.runs().stream().reduce((earlier, later) -> later);
+    if (end.version() == LogFile.FIRST_VERSION // release 0.2 may have written it, and notes no run
+        && run.filter(noted -> noted.end().position().equals(end.last())).isEmpty()) {
       run =
           Optional.of(new LogRun(first.get().begin(), walk.end(), base.get().history()))
               .filter(found -> walk.gap().isEmpty());
-    } else {
-      run = plan.runs().stream().reduce((earlier, later) -> later);
     }
     return run.filter(found -> Positions.leadsTo(found.begin(), first.get().begin()))
         .filter(found -> Positions.leadsTo(found.end().position(), end.last()))
@@ -189,10 +194,7 @@ final class KeptLog implements AutoCloseable {
   boolean add(LogReplay.Entry entry, BackupBlobs.Source parts, Cancellation cancel)
       throws IOException {
     if (writer.bytes() >= FILE_BYTES) {
-      writer.sync();
-      writer.close();
-      needed.add(writer.file().path());
-      writer = LogFile.at(folder, last).create();
+      beginFile();
     }
     Path directory = BackupBlobs.directory(writer.file());
     Set<Blob> wanted = BackupBlobs.wanted(entry);
@@ -212,7 +214,17 @@ final class KeptLog implements AutoCloseable {
       writer.sync();
       note(folder, earlier, longer);
       run = longer;
+      if (writer.version() < version()) {
+        beginFile();
+      }
     }
+  }
+
+  private void beginFile() throws IOException {
+    writer.sync();
+    writer.close();
+    needed.add(writer.file().path());
+    writer = LogFile.at(folder, last).create(version());
   }
 
   private static void note(Path folder, List<LogRun> earlier, LogRun run) throws IOException {

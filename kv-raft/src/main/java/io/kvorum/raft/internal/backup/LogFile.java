@@ -36,6 +36,9 @@ record LogFile(Path path, LogPosition begin) {
 
   static final int VERSION = 2;
 
+  /** The only one that release 0.2 reads. */
+  static final int FIRST_VERSION = 1;
+
   private static final Pattern NAME = Pattern.compile("log-(\\d{1,18})_(-1|\\d{1,18})");
   private static final int VERSION_AT = 6;
   private static final int CRC_BYTES = Integer.BYTES;
@@ -170,26 +173,28 @@ record LogFile(Path path, LogPosition begin) {
   }
 
   /** Begins the file, durably on return. It replaces only a file without a whole entry. */
-  Writer create() throws IOException {
+  Writer create(int version) throws IOException {
     if (Files.exists(path) && !read((file, entry) -> true).last().equals(begin)) {
       throw new IOException(path + " holds other commits, and is not overwritten");
     }
-    DurableFiles.write(path, head(VERSION));
+    DurableFiles.write(path, head(version));
     DurableFiles.sync(path.resolveSibling("."));
-    return new Writer(this, HEAD_BYTES);
+    return new Writer(this, version, HEAD_BYTES);
   }
 
   /** Appends entries. One thread. */
   static final class Writer implements AutoCloseable {
 
     private final LogFile file;
+    private final int version;
     private final @Nullable Object identity;
     private final FileChannel channel;
     private long bytes;
 
     /** Goes on behind the last whole entry, which ends at this offset, and cuts off the rest. */
-    Writer(LogFile file, long end) throws IOException {
+    Writer(LogFile file, int version, long end) throws IOException {
       this.file = file;
+      this.version = version;
       this.identity = Files.readAttributes(file.path(), BasicFileAttributes.class).fileKey();
       this.bytes = end;
       this.channel = FileChannel.open(file.path(), StandardOpenOption.WRITE);
@@ -210,7 +215,10 @@ record LogFile(Path path, LogPosition begin) {
       start.putLong(entry.position().term()).putLong(entry.position().index());
       ByteBuffer crc = ByteBuffer.allocate(CRC_BYTES);
       crc.putInt(crc(start.duplicate().flip(), content.duplicate())).flip();
-      start.putInt(crc(start.duplicate().flip())).flip();
+      if (version > FIRST_VERSION) {
+        start.putInt(crc(start.duplicate().flip()));
+      }
+      start.flip();
       while (crc.hasRemaining()) {
         bytes += channel.write(new ByteBuffer[] {start, content, crc});
       }
@@ -218,6 +226,10 @@ record LogFile(Path path, LogPosition begin) {
 
     LogFile file() {
       return file;
+    }
+
+    int version() {
+      return version;
     }
 
     /** The length of the file. */

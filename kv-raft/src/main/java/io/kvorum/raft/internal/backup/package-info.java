@@ -45,8 +45,9 @@
  * {@code command} has {@code length} bytes, as {@link io.kvorum.fsm.wire} specifies them; -1 is an
  * entry without one. Indexes rise by one. A file goes on where the one before it ends, and then its
  * name says that position. A run must reach its noted end. Beyond that, entries count as far as
- * they verify: there the writer was stopped. Version 1 lacks the first crc of an entry, and has no
- * {@code END}. Such a file is read, and continued by a new one.
+ * they verify: there the writer was stopped. Version 1 lacks the first crc of an entry. It is
+ * written below feature level 3, because release 0.2 reads no other. That release continues such a
+ * file without noting its end, so changed bytes behind the noted end count as damage there.
  *
  * <p><b>Who may write.</b> The newest history in the notes owns the folder. A group may write if it
  * is in that history, or in a later one with the same first id and a higher term. So a position

@@ -50,12 +50,13 @@ class BackupFormatProperties {
   }
 
   @Property(tries = 20)
-  void aLogFileTellsACutFromAChange(@ForAll long seed) throws IOException {
+  void aLogFileTellsACutFromAChange(@ForAll long seed, @ForAll boolean isFirst) throws IOException {
+    int version = isFirst ? LogFile.FIRST_VERSION : LogFile.VERSION;
     Random random = new Random(seed);
     LogPosition position = new LogPosition(1 + random.nextInt(9), random.nextInt(1000));
     LogFile file = LogFile.at(folder, position);
     NavigableMap<Long, LogReplay.Entry> byEnd = new TreeMap<>();
-    try (LogFile.Writer writer = file.create()) {
+    try (LogFile.Writer writer = file.create(version)) {
       for (int i = random.nextInt(6); i >= 0; i--) {
         position = new LogPosition(position.term() + random.nextInt(2), position.index() + 1);
         byte[] command = new byte[random.nextInt(20)];
@@ -67,7 +68,7 @@ class BackupFormatProperties {
         byEnd.put(writer.bytes(), entry);
       }
     }
-    assertThatThrownBy(file::create).hasMessageContaining("is not overwritten");
+    assertThatThrownBy(() -> file.create(version)).hasMessageContaining("is not overwritten");
     assertReads(file, byEnd.values(), false);
     byte[] whole = Files.readAllBytes(file.path());
     for (int i = 0; i < HARMS; i++) {
