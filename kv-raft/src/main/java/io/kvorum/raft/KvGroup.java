@@ -11,6 +11,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.node.DeferredFork;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
@@ -79,6 +80,7 @@ public final class KvGroup {
     Opened opened = new Opened();
     try {
       GroupLevel.Limit limit = new GroupLevel.Limit.Follow(first.level());
+      DeferredFork.finish(settings, limit.level());
       Replica replica =
           Replica.open(node.forGroup(settings, opened), port::add, shards, limit, opened);
       replica.start();

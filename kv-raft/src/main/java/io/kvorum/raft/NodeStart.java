@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.node.Bootstrap;
+import io.kvorum.raft.internal.node.DeferredFork;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.HostProcess;
 import io.kvorum.raft.internal.node.Joining;
@@ -40,6 +41,7 @@ final class NodeStart {
 
   static KvNode start(NodeSettings given, Opening node) {
     HostProcess.protect();
+    DeferredFork.finish(given, given.allowedLevel());
     NodeSettings settings = given.bootstrap() == Bootstrap.LONE ? LoneStart.resolve(given) : given;
     if (!settings.join().isEmpty()) {
       return new NodeStart(Joining.withMembers(settings)).run(node);

@@ -14,7 +14,6 @@ import io.kvorum.fsm.wire.TransactionState;
 import io.kvorum.raft.internal.backup.BackupBlobs;
 import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.raft.internal.log.StoredLog;
-import io.kvorum.raft.internal.member.PeerIncarnations;
 import io.kvorum.raft.internal.node.DataDirectory;
 import io.kvorum.raft.internal.node.GroupFolder;
 import io.kvorum.raft.internal.node.HistoryFork;
@@ -375,23 +374,9 @@ public final class Recovery implements AutoCloseable {
         .isPresent();
   }
 
-  private interface Fork {
-    void begin(CheckpointableStore store, Path root, String cluster) throws IOException;
-  }
-
-  private static void fork(StoppedReplica replica, String cluster, Fork fork) throws IOException {
-    Path root = replica.dir();
-    try (Scratch scratch = Scratch.in(root);
-        CheckpointableStore store = StoppedReplica.openStore(root)) {
-      StoredLog.applyAll(replica.log(), store);
-      // The store holds everything now. A rename leaves no half of a log behind.
-      for (Path log : DurableFiles.list(root.resolve("raft"))) {
-        DurableFiles.rename(log, scratch.path().resolve(log.getFileName()));
-      }
-      DurableFiles.sync(root.resolve("raft"));
-      fork.begin(store, root, cluster);
-      PeerIncarnations.forget(root);
-    }
+  private static void fork(StoppedReplica replica, String cluster, HistoryFork.Step step)
+      throws IOException {
+    HistoryFork.replaceLog(replica.dir(), replica.log(), cluster, step);
   }
 
   private void endFurther(String name, StoppedReplica replica) throws IOException {

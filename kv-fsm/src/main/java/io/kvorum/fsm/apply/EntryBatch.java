@@ -7,6 +7,7 @@ import io.kvorum.api.RaftBatch;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.Interpreter;
+import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import java.util.List;
@@ -51,6 +52,10 @@ final class EntryBatch implements AutoCloseable {
   /** To be called after a restore, see {@link FeatureLevel}. */
   void keepOutFirstRelease() {
     FeatureLevel.keepOutFirstRelease(batch);
+  }
+
+  void backdateFork(long parentTs) {
+    Lineage.backdateFork(batch, parentTs);
   }
 
   boolean hasChangedRoutes() {

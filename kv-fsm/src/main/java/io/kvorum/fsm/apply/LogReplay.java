@@ -6,6 +6,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Request;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -48,6 +49,20 @@ public final class LogReplay implements AutoCloseable {
     this.store = store;
     this.upTo = upTo;
     this.last = store.appliedPosition();
+  }
+
+  /**
+   * Carries out a fork as the next entry of a store, and has it leave out everything after a
+   * timestamp that the store has passed already. Both are written together.
+   */
+  public static void forkAfter(
+      CheckpointableStore store, long term, Request.BeginHistory fork, long parentTs) {
+    LogPosition next = new LogPosition(term, store.appliedPosition().index() + 1);
+    try (EntryBatch batch = new EntryBatch(store)) {
+      List<Outcome> unused = batch.carryOut(next, Commands.decode(Commands.of(fork)));
+      batch.backdateFork(parentTs);
+      batch.commit();
+    }
   }
 
   /** The last entry that was carried out. */

@@ -101,6 +101,18 @@ public record Lineage(List<History> histories) {
     return new Outcome.Committed(beginTs);
   }
 
+  /**
+   * Has the fork that was just begun leave out everything after an earlier timestamp. Only for a
+   * store without a running replica: no command does this.
+   */
+  public static void backdateFork(RaftBatch batch, long parentTs) {
+    List<History> histories =
+        new ArrayList<>(decode(batch.getRecord(RecordKeys.lineage())).histories());
+    History fork = histories.remove(histories.size() - 1);
+    histories.add(new History(fork.id(), true, fork.begin(), parentTs, fork.beginTs()));
+    batch.putRecord(RecordKeys.lineage(), new Lineage(histories).encode());
+  }
+
   /** The value of the state record; the package shows its grammar. */
   public byte[] encode() {
     ByteBuffer bytes = ByteBuffer.allocate(histories.size() * HISTORY_BYTES);

@@ -89,6 +89,13 @@ public final class StateReads {
     return totals == null ? Ceiling.NONE : Totals.ceiling(totals);
   }
 
+  /** Whether the store has leases and has lost their count, as when release 0.2 has written it. */
+  public static boolean hasUncountedLeases(StoreReader store) {
+    byte[] totals = store.getRecord(RecordKeys.totals());
+    return (totals == null || !Totals.countsLeases(totals))
+        && !store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty();
+  }
+
   /** How the transactions of two phases are. */
   public static TwoPhases twoPhases(StoreReader store) {
     byte[] totals = store.getRecord(RecordKeys.totals());

@@ -201,6 +201,11 @@ final class Totals {
     return new Ceiling(bytes.getLong(), bytes.getLong());
   }
 
+  /** Whether a stored record has the field for {@link #leases()}. */
+  static boolean countsLeases(byte[] record) {
+    return record.length > THIRD_BYTES;
+  }
+
   /** {@link #nextDue()} of a stored record. */
   static long nextDue(byte[] record) {
     return ByteBuffer.wrap(record).getLong(2 * Integer.BYTES);

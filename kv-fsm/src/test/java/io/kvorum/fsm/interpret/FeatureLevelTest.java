@@ -11,6 +11,7 @@ import io.kvorum.api.MvccSnapshot;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.RaftBatch;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.StoreOptions;
 import io.kvorum.fsm.StoreKind;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.wire.Command;
@@ -18,11 +19,14 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
+import io.kvorum.store.memory.InMemoryMvccStore;
 import io.kvorum.store.rocks.db.Database;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -133,6 +137,25 @@ final class FeatureLevelTest {
       assertThat(new Interpreter(batch).interpret(position, Commands.decode(Commands.of(request))))
           .hasSize(1);
       batch.commit(position);
+    }
+  }
+
+  @Test
+  void leasesWhoseCountTheSecondReleaseHasDroppedAreFound() {
+    try (CheckpointableStore store = InMemoryMvccStore.create(StoreOptions.defaults())) {
+      assertThat(StateReads.hasUncountedLeases(store)).isFalse();
+      try (RaftBatch batch = store.openRaftBatch()) {
+        batch.putRecord(RecordKeys.lease(new UUID(1, 1)), new byte[1]);
+        new Totals(batch).addLease(1);
+        batch.commit(new LogPosition(1, 0));
+      }
+      assertThat(StateReads.hasUncountedLeases(store)).isFalse();
+      byte[] totals = Objects.requireNonNull(store.getRecord(RecordKeys.totals()));
+      try (RaftBatch batch = store.openRaftBatch()) {
+        batch.putRecord(RecordKeys.totals(), Arrays.copyOf(totals, 40)); // the most that 0.2 writes
+        batch.commit(new LogPosition(1, 1));
+      }
+      assertThat(StateReads.hasUncountedLeases(store)).isTrue();
     }
   }
 }

@@ -6,11 +6,14 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.log.StoredLog;
+import io.kvorum.raft.internal.member.PeerIncarnations;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -24,8 +27,19 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.util.SizeInBytes;
 
-/** Begins a new history on a store that was restored or recovered, while no replica runs on it. */
+/**
+ * Begins a new history on a store that was restored or recovered, while no replica runs on it. A
+ * store below {@link Request#HISTORY_LEVEL} keeps its level, so that the release which wrote it can
+ * still start on it. It gets new terms and timestamps here, and its id from {@link DeferredFork}.
+ */
 public final class HistoryFork {
+
+  private static final String OLD_LOG = "old-log";
+
+  /** One of the ways to begin a history in this class. */
+  public interface Step {
+    void begin(CheckpointableStore store, Path root, String cluster) throws IOException;
+  }
 
   private HistoryFork() {}
 
@@ -55,7 +69,7 @@ public final class HistoryFork {
     List<Request> ends = new ArrayList<>();
     StateReads.prepared(store).forEach(id -> ends.add(new Request.Abort(id)));
     StateReads.unsettled(store, Integer.MAX_VALUE).forEach(id -> ends.add(new Request.Settled(id)));
-    fork(store, momentTs, 0, ends);
+    fork(store, root, momentTs, 0, ends);
     beginLog(store, root, cluster);
   }
 
@@ -71,8 +85,42 @@ public final class HistoryFork {
   /** The same above the beginning of an earlier fork, which may lie ahead of this host's clock. */
   static void beginInCluster(CheckpointableStore store, Path root, String cluster, long forkedAt)
       throws IOException {
-    fork(store, store.lastCommitTs(), forkedAt, List.of());
+    fork(store, root, store.lastCommitTs(), forkedAt, List.of());
     beginLog(store, root, cluster);
+  }
+
+  /** The same for a store whose time has gone on since its last commit of the old history. */
+  static void beginAfter(CheckpointableStore store, Path root, String cluster, long parentTs)
+      throws IOException {
+    long now = Ticker.SYSTEM.epochMillis();
+    LogReplay.forkAfter(
+        store,
+        termAbove(store, now),
+        new Request.BeginHistory(UUID.randomUUID(), LogTime.ofMillis(now)),
+        parentTs);
+    beginLog(store, root, cluster);
+  }
+
+  /**
+   * Applies the whole log of a data directory, drops it, and begins a history. After a crash in the
+   * middle, the call can be repeated.
+   */
+  public static void replaceLog(Path root, Path log, String cluster, Step step) throws IOException {
+    Path scratch = root.resolve(OLD_LOG);
+    DurableFiles.deleteTree(scratch);
+    Files.createDirectory(scratch);
+    try (CheckpointableStore store = StoppedReplica.openStore(root)) {
+      StoredLog.applyAll(log, store);
+      // The store holds everything now. A rename leaves no half of a log behind.
+      for (Path old : DurableFiles.list(root.resolve("raft"))) {
+        DurableFiles.rename(old, scratch.resolve(old.getFileName()));
+      }
+      DurableFiles.sync(root.resolve("raft"));
+      step.begin(store, root, cluster);
+      PeerIncarnations.forget(root);
+    } finally {
+      DurableFiles.deleteTree(scratch);
+    }
   }
 
   /** Commits prepared transactions, on a store that gets a new history next. */
@@ -84,18 +132,31 @@ public final class HistoryFork {
   }
 
   private static void fork(
-      CheckpointableStore store, long momentTs, long afterTs, List<Request> ends) {
+      CheckpointableStore store, Path root, long momentTs, long afterTs, List<Request> ends)
+      throws IOException {
     long now = Ticker.SYSTEM.epochMillis();
+    long beginTs = Math.max(LogTime.ofMillis(now), afterTs + 1);
+    boolean hasHistories = FeatureLevel.of(store) >= Request.HISTORY_LEVEL;
+    if (!hasHistories) {
+      DeferredFork.note(root, Math.max(momentTs, store.lastCommitTs()));
+    }
     Request fork =
-        new Request.BeginHistory(UUID.randomUUID(), Math.max(LogTime.ofMillis(now), afterTs + 1));
+        hasHistories
+            ? new Request.BeginHistory(UUID.randomUUID(), beginTs)
+            : new Request.Clock(beginTs);
     List<List<Request>> entries = new ArrayList<>();
     entries.add(
         momentTs > store.lastCommitTs()
             ? List.of(new Request.Clock(momentTs), fork)
             : List.of(fork));
     ends.forEach(end -> entries.add(List.of(end)));
-    // In the old term the log of the old group may go on in another way.
-    append(store, Math.max(store.appliedPosition().term() + 1, now), entries);
+    // Release 0.2 counts seconds, and a later restore of its own must come out above this one.
+    append(store, termAbove(store, hasHistories ? now : now / 1000), entries);
+  }
+
+  /* In the old term the log of the old group may go on in another way. */
+  private static long termAbove(CheckpointableStore store, long clock) {
+    return Math.max(store.appliedPosition().term() + 1, clock);
   }
 
   private static void append(CheckpointableStore store, long term, List<List<Request>> entries) {
