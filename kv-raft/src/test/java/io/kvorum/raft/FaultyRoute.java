@@ -41,6 +41,7 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
   private final Queue<ByteString> underWay = new ConcurrentLinkedQueue<>();
   final Queue<Request> seen = new ConcurrentLinkedQueue<>();
   volatile boolean withoutSessions;
+  volatile boolean withoutHistory;
   volatile Consumer<Request.Once> beforeWrite = once -> {};
 
   @Override
@@ -96,6 +97,11 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
 
   @Override
   public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+    if (withoutHistory
+        && Commands.decode(command.getContent()).requests().stream()
+            .anyMatch(Request.BeginHistory.class::isInstance)) {
+      return CompletableFuture.failedFuture(new IOException("not yet"));
+    }
     Fault met = take(command.getContent());
     if (met == Fault.UNDER_WAY) {
       command.pass();

@@ -43,6 +43,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -140,6 +141,31 @@ class AccessTest {
           .isInstanceOf(InvalidArgumentException.class)
           .hasMessageContaining(REFUSED);
       await().atMost(PATIENCE).until(() -> stranger.ready().reason().contains(REFUSED));
+      assertThat(stranger.ready().reason()).doesNotContain("cannot be reached");
+      List<Consumer<KvorumClient>> calls =
+          List.of(
+              one -> one.kv().get(KEY),
+              one -> one.kv().put(KEY, KEY),
+              one -> one.kv().put(KEY, KEY, PATIENCE),
+              one -> one.kv().counter("n").increment(),
+              one -> one.kv().transact(tx -> tx.get(KEY)),
+              one -> one.kv("g").get(KEY),
+              one -> one.kv("g").put(KEY, KEY),
+              one -> {
+                try (Lease lease = Lease.open(one.kv(), PATIENCE)) {
+                  lease.lock("job", PATIENCE).close();
+                }
+              },
+              KvorumClient::sharded);
+      for (Consumer<KvorumClient> call : calls) {
+        try (KvorumClient fresh = client(4)) {
+          for (KvorumClient each : List.of(fresh, stranger)) {
+            assertThatThrownBy(() -> call.accept(each))
+                .isInstanceOf(InvalidArgumentException.class)
+                .hasMessageContaining(REFUSED + ", and the access rule does not allow");
+          }
+        }
+      }
     }
 
     for (Request own :

@@ -268,7 +268,11 @@ public final class GroupWrites {
 
   /** Whether the group's state machine keeps leases, as far as this node knows. */
   boolean keepsLeases() {
-    return level.has(Request.LEASE_LEVEL);
+    try {
+      return level.has(Request.LEASE_LEVEL);
+    } catch (InvalidArgumentException noRight) {
+      return false; // the lease's transaction meets the same refusal, and tells the caller
+    }
   }
 
   /** Submits a batch of a lease, see {@link Submitter#lease}. */

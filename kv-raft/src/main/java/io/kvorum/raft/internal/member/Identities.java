@@ -50,9 +50,9 @@ public final class Identities {
     }
     members.askOthers();
     return Optional.of(
-        "who has "
+        "the holder of "
             + sender
-            + " is no member, and the access rule does not allow it this; the members are "
+            + " is no member, and the access rule does not allow this request; the members are "
             + members.addresses());
   }
 

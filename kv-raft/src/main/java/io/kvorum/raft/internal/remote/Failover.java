@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
@@ -27,6 +28,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +48,7 @@ final class Failover {
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
   private final Scheduler scheduler;
   private final Serving serving;
+  private final Supplier<Optional<String>> denial;
   private final ToldRoutes routes;
   private final AtomicLong reached = new AtomicLong();
   private final Set<Search> open = ConcurrentHashMap.newKeySet();
@@ -55,12 +58,15 @@ final class Failover {
    *
    * @param links ask a replica of the group
    * @param serving whether this process takes calls
+   * @param denial see {@link RemoteGroup#denial}
    */
   Failover(
       LeaderCache leaderCache,
       BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
       Scheduler scheduler,
-      Serving serving) {
+      Serving serving,
+      Supplier<Optional<String>> denial) {
+    this.denial = denial;
     this.leaderCache = leaderCache;
     this.links = links;
     this.scheduler = scheduler;
@@ -72,9 +78,13 @@ final class Failover {
     return routes;
   }
 
-  /** Throws if this process takes no calls any more. */
+  /** Throws if this process takes no calls any more, or has no right to make them. */
   void checkServing() {
     serving.checkQuietly();
+    Optional<String> why = denial.get();
+    if (why.isPresent()) {
+      throw new InvalidArgumentException(why.get());
+    }
   }
 
   Scheduler scheduler() {
@@ -169,7 +179,7 @@ final class Failover {
 
     void next() {
       try {
-        serving.checkQuietly();
+        checkServing();
         if (deadline.hasPassed()) {
           giveUp();
           return;

@@ -3,20 +3,27 @@ package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a client knows of its cluster from the reports of nodes: the history and the clock. The
- * first history that a node tells is the client's for good. Thread-safe.
+ * first history that a node tells is the client's for good, unless it has replaced a cluster that
+ * the client has met without a history. Thread-safe.
  */
 public final class KnownCluster {
 
@@ -26,6 +33,19 @@ public final class KnownCluster {
   /** The clock of the cluster at a moment of the monotonic clock, which no operator sets. */
   private record Reading(long millis, long nanos, long roundTripNanos) {}
 
+  /**
+   * What the client has seen of a cluster without a history.
+   *
+   * @param ts the clock of the cluster at the first report
+   * @param committedTs above the first commit that a report has told; 0: none has
+   */
+  private record Meeting(long ts, long committedTs) {
+
+    boolean isEndedBy(Lineage.History history) {
+      return history.isFork() ? history.beginTs() > ts : history.isFoundedAfter(committedTs);
+    }
+  }
+
   private final String name;
   private final int valueBytes;
   private final Ticker ticker;
@@ -33,6 +53,7 @@ public final class KnownCluster {
   // written under this
   private volatile @Nullable UUID history;
   private volatile @Nullable Reading clock;
+  private volatile @Nullable Meeting met;
 
   /**
    * Knows only what the client was told.
@@ -72,6 +93,32 @@ public final class KnownCluster {
     if (time != null && (before == null || took <= Math.max(SLOW_NANOS, before.roundTripNanos()))) {
       clock = new Reading(Instant.parse(time).toEpochMilli(), askedNanos + took, took);
     }
+    Meeting first = met;
+    if (history == null && (first == null || first.committedTs() == 0)) {
+      String last = report.getOrDefault("last_commit", "none");
+      met =
+          new Meeting(
+              first == null ? LogTime.ofMillis(millis()) : first.ts(),
+              last.equals("none") ? 0 : LogTime.ofMillis(Instant.parse(last).toEpochMilli() + 1));
+    }
+  }
+
+  /*
+   * Keeps the history of the cluster that the client has met. If that never had an id, a random one
+   * stands for it, so that the nodes of the new history refuse the client's calls.
+   */
+  private synchronized void choose(Meeting meeting, String told, Lineage lineage) {
+    if (history != null) {
+      return;
+    } else if (lineage.current().filter(last -> last.id().toString().equals(told)).isEmpty()) {
+      throw refusal("it has not caught up with its history yet");
+    }
+    history =
+        lineage.histories().stream()
+            .takeWhile(one -> !meeting.isEndedBy(one))
+            .map(Lineage.History::id)
+            .reduce((earlier, later) -> later)
+            .orElseGet(UUID::randomUUID);
   }
 
   private static UnavailableException refusal(String why) {
@@ -79,19 +126,43 @@ public final class KnownCluster {
   }
 
   /** Asks a node for its report; fails if the client must not use the node. */
-  CompletableFuture<ResultProto> check(Supplier<CompletableFuture<PeerAnswer>> askReport) {
+  CompletableFuture<ResultProto> check(Function<PeerRequest, CompletableFuture<PeerAnswer>> node) {
     long asked = ticker.nanos();
-    return askReport
-        .get()
+    return ask(node, RemoteLevel.REPORT)
+        .thenCompose(
+            report ->
+                chooseHistory(node, report.getFactsOrDefault("history", "none"))
+                    .thenApply(
+                        chosen -> {
+                          accept(report.getFactsMap(), asked);
+                          return report;
+                        }));
+  }
+
+  /* Only the lineage tells whether a history continues a cluster that had none. */
+  private CompletableFuture<?> chooseHistory(
+      Function<PeerRequest, CompletableFuture<PeerAnswer>> node, String told) {
+    Meeting meeting = met;
+    if (meeting == null || history != null || told.equals("none")) {
+      return CompletableFuture.completedFuture(told);
+    }
+    ReadProto.Builder record = Protos.applied(0).setKey(Protos.bytes(Lineage.recordKey()));
+    return ask(node, CallProto.newBuilder().setRecord(record).build())
+        .thenApply(found -> found.getEntriesList().stream().findAny().map(Protos::value))
+        .thenAccept(bytes -> choose(meeting, told, Lineage.decode(bytes.orElse(null))));
+  }
+
+  private static CompletableFuture<ResultProto> ask(
+      Function<PeerRequest, CompletableFuture<PeerAnswer>> node, CallProto call) {
+    return node.apply(new PeerRequest.Call(call))
         .thenApply(
             answer -> {
-              if (!(answer instanceof PeerAnswer.Result report)) {
-                throw answer instanceof PeerAnswer.Refused refused
-                    ? refused.exception()
-                    : refusal("it has answered " + answer);
+              if (answer instanceof PeerAnswer.Result told) {
+                return told.result();
               }
-              accept(report.result().getFactsMap(), asked);
-              return report.result();
+              throw answer instanceof PeerAnswer.Refused refused
+                  ? refused.exception()
+                  : refusal("it has answered " + answer);
             });
   }
 

@@ -30,6 +30,9 @@ public final class LeaderCache {
   /** The trouble of a node that has not answered in time. */
   public static final String NO_ANSWER = "no answer";
 
+  /** How every release words the refusal of a certificate; its status is that of a passing one. */
+  private static final String NO_RIGHT = "the access rule does not allow";
+
   private static final long ANSWER_MILLIS = 2_000;
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long LEADERLESS_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -102,6 +105,19 @@ public final class LeaderCache {
   /** The nodes whose last answer was missing or of no use, each with the reason. */
   public SortedMap<String, String> troubles() {
     return new TreeMap<>(troubles);
+  }
+
+  /** The refusal of this process's certificate, if one node has given it and none can be used. */
+  Optional<String> denial() {
+    if (troubles.isEmpty()) {
+      return Optional.empty();
+    }
+    Optional<String> denial =
+        troubles.entrySet().stream()
+            .filter(trouble -> trouble.getValue().contains(NO_RIGHT))
+            .map(trouble -> trouble.getKey() + ": " + trouble.getValue())
+            .findFirst();
+    return denial.filter(why -> troubles.keySet().containsAll(nodes.get()));
   }
 
   boolean isContact(String member) {

@@ -36,8 +36,10 @@ import io.kvorum.raft.internal.ratis.Absence;
 import io.kvorum.raft.internal.ratis.GroupLevel;
 import io.kvorum.raft.internal.ratis.Voters;
 import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
@@ -59,8 +61,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +80,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   private final Scheduler scheduler;
   private final PeerLinks links;
   private final LeaderCache leaderCache;
+  private final @Nullable KnownCluster cluster;
+  private final Supplier<Optional<String>> denial;
   private final Serving serving;
   private final Failover members;
   private final RemoteStore store;
@@ -87,6 +93,9 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   private final GroupOutcomes outcomes;
   private final CommitSource commitsOfStore;
 
+  /** The connection over which each node's report was last accepted. */
+  private final Map<String, Object> checked = new ConcurrentHashMap<>();
+
   /**
    * Connects in the background.
    *
@@ -95,33 +104,33 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
    */
   public RemoteGroup(
       ClientContext context, UUID group, @Nullable UUID address, WriteLimits limits) {
-    this(context, group, address, limits, null);
+    this(context, group, address, limits, null, Optional::empty);
   }
 
   /**
-   * The same for the first group of a client.
+   * The same for a client.
    *
    * @param cluster checks each node before the node's word on the members counts; null: none does
+   * @param denial the {@link #denial} of the client's first group
    */
   public RemoteGroup(
       ClientContext context,
       UUID group,
       @Nullable UUID address,
       WriteLimits limits,
-      @Nullable KnownCluster cluster) {
+      @Nullable KnownCluster cluster,
+      Supplier<Optional<String>> denial) {
+    this.cluster = cluster;
+    this.denial = denial;
     this.group = group;
     this.context = context;
     this.scheduler = context.scheduler();
     this.links = context.links().inGroup(address, this::addresses);
     this.leaderCache =
         new LeaderCache(
-            group,
-            node -> askMembers(node, cluster),
-            this::nodes,
-            context.contact(),
-            scheduler.ticker());
+            group, this::askMembers, this::nodes, context.contact(), scheduler.ticker());
     this.serving = new Serving(context.id(), context.blobs().activity());
-    this.members = new Failover(leaderCache, links::ask, scheduler, serving);
+    this.members = new Failover(leaderCache, this::askMember, scheduler, serving, denial);
     this.store = new RemoteStore(members, READ);
     this.submitter =
         new Submitter(
@@ -156,17 +165,47 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     this.outcomes =
         new GroupOutcomes(store::until, submitter, reads.timestamps(), context.threads(), serving);
     this.commitsOfStore = CommitSource.of(store);
-    boolean unused = level.has(FeatureLevel.NEWEST); // asks, so that the first write knows it
+    CompletableFuture<Boolean>
+        unused = // asks, so that the first write knows it, or meets the error
+        CompletableFuture.completedFuture(FeatureLevel.NEWEST).thenApply(level::has);
   }
 
-  private CompletableFuture<PeerAnswer> askMembers(String node, @Nullable KnownCluster cluster) {
+  /*
+   * A node refuses a request of another history. While the client knows none to name, it checks the
+   * node behind each new connection instead.
+   */
+  private CompletableFuture<PeerAnswer> askMember(String member, PeerRequest request) {
+    if (cluster == null
+        || cluster.history() != null
+        || links
+            .connectionTo(member)
+            .filter(open -> open.equals(checked.get(member)))
+            .isPresent()) {
+      return links.ask(member, request);
+    }
+    return check(cluster, member)
+        .exceptionallyCompose(
+            error ->
+                CompletableFuture.failedFuture(
+                    new NeverSentException(CompletionCause.reason(error), error)))
+        .thenCompose(accepted -> links.ask(member, request));
+  }
+
+  private CompletableFuture<PeerAnswer> askMembers(String node) {
     PeerRequest members = new PeerRequest.AskMembers();
     return cluster == null
         ? links.ask(node, members)
-        : cluster
-            .check(() -> links.ask(node, new PeerRequest.Call(RemoteLevel.REPORT)))
-            .thenAccept(report -> routes().note(report))
-            .thenCompose(accepted -> links.ask(node, members));
+        : check(cluster, node).thenCompose(accepted -> links.ask(node, members));
+  }
+
+  private CompletableFuture<Void> check(KnownCluster known, String node) {
+    return known
+        .check(request -> links.ask(node, request))
+        .thenAccept(
+            report -> {
+              routes().note(report);
+              links.connectionTo(node).ifPresent(open -> checked.put(node, open));
+            });
   }
 
   /* Those that may have a replica. */
@@ -204,6 +243,11 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     return new Absence(leaderCache.troubles(), false);
   }
 
+  /** Why the access rule allows this process nothing; empty unless the nodes have said so. */
+  public Optional<String> denial() {
+    return leaderCache.denial();
+  }
+
   /** Has the connections follow members that have moved; to be called every now and then. */
   public void look() {
     links.look();
@@ -239,8 +283,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         return links.ask(peer, request);
       }
       boolean mayForward = leaderCache.isContact(peer);
-      return links
-          .ask(peer, new PeerRequest.Submit(submit.command(), submit.timeoutMillis(), mayForward))
+      return askMember(
+              peer, new PeerRequest.Submit(submit.command(), submit.timeoutMillis(), mayForward))
           .whenComplete(
               (answer, error) -> {
                 if (error != null
@@ -249,6 +293,11 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
                   leaderCache.doubt(peer);
                 }
               });
+    }
+
+    @Override
+    public Optional<String> denial() {
+      return denial.get();
     }
 
     @Override

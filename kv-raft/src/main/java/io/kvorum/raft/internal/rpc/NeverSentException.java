@@ -9,7 +9,7 @@ public final class NeverSentException extends IOException {
 
   private static final long serialVersionUID = 1L;
 
-  NeverSentException(String message, @Nullable Throwable cause) {
+  public NeverSentException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }
 }

@@ -7,6 +7,7 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -262,6 +263,11 @@ public final class PeerLinks implements AutoCloseable {
           new NeverSentException(peer + " is no other replica of this group", null));
     }
     return link.ask(history.get(), group, request);
+  }
+
+  /** An object that is the same for as long as the connection to a peer is; empty without one. */
+  public Optional<Object> connectionTo(String peer) {
+    return Optional.ofNullable(links.get(peer)).flatMap(PeerLink::openConnection);
   }
 
   /** The peers that could not be reached when they were last asked, each with the reason. */

@@ -34,6 +34,11 @@ public interface LeaderRoute {
   /** The voters that this replica could not reach. */
   Absence absence();
 
+  /** Why the access rule allows this process nothing; empty unless that is known. */
+  default Optional<String> denial() {
+    return Optional.empty();
+  }
+
   /** The other voters, if this node has a replica of the group. */
   default Set<String> others() {
     return Set.of();

@@ -108,6 +108,11 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       expire();
       return;
     }
+    Optional<String> denial = submitter.route().denial();
+    if (denial.isPresent()) {
+      refuse(new InvalidArgumentException(denial.get()));
+      return;
+    }
     CommandPart command = command();
     if (command == null) {
       return; // it has asked for a number, or needs none any more

@@ -257,7 +257,8 @@ public final class RemoteCluster implements AutoCloseable {
     return group
         .answeringLeader()
         .map(leader -> HealthAnswer.yes("the leader " + leader + " answers" + history))
-        .orElseGet(() -> HealthAnswer.no(group.absence().orElse("no leader answers")));
+        .orElseGet(
+            () -> HealthAnswer.no(denial().orElse(group.absence().orElse("no leader answers"))));
   }
 
   /** Where the times, conflicts and lost leases of this client's calls go. */
@@ -404,7 +405,13 @@ public final class RemoteCluster implements AutoCloseable {
             value,
             SESSION,
             contact == null ? UPLOAD : UPLOAD_OF_COMMAND),
-        address == null && contact == null ? known : null);
+        address == null && contact == null ? known : null,
+        this::denial);
+  }
+
+  private Optional<String> denial() {
+    RemoteGroup group = first;
+    return group == null ? Optional.empty() : group.denial();
   }
 
   /** Ends its sessions and what is under way. Bounded; a callback does not wait for itself. */

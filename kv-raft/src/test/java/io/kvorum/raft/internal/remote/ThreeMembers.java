@@ -43,7 +43,8 @@ final class ThreeMembers {
             scheduler.ticker()),
         links,
         scheduler,
-        new Serving("n4", new Activity()));
+        new Serving("n4", new Activity()),
+        Optional::empty);
   }
 
   private static PeerAnswer asSeenBy(String self) {
