@@ -198,13 +198,15 @@ class ObservedNodeTest {
   }
 
   @Test
-  void aReplicaIsReadyUntilItIsClosedAndLiveAllTheTime() {
+  void aReplicaIsReadyAndLiveUntilItIsClosed() {
     await().until(() -> node.ready().isYes());
     assertThat(node.ready().reason()).isEqualTo("the replica leads");
+    assertThat(node.live().isYes()).isTrue();
     node.close();
     assertThat(node.ready().isYes()).isFalse();
     assertThat(node.ready().reason()).isEqualTo("the replica is closed");
-    assertThat(node.live().isYes()).isTrue();
+    assertThat(node.live().isYes()).isFalse();
+    assertThat(node.live().reason()).isEqualTo("the replica is closed");
   }
 
   @Test

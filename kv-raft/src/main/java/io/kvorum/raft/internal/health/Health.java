@@ -44,7 +44,11 @@ public final class Health {
     return serving
         .failure()
         .map(why -> HealthAnswer.no("the replica has stopped for good: " + why.getMessage()))
-        .orElseGet(() -> HealthAnswer.yes("the replica runs"));
+        .orElseGet(
+            () ->
+                serving.isClosing()
+                    ? HealthAnswer.no("the replica is closed")
+                    : HealthAnswer.yes("the replica runs"));
   }
 
   /** Whether calls should be sent to this replica now. */
@@ -71,10 +75,7 @@ public final class Health {
 
   private Optional<String> ended() {
     HealthAnswer live = live();
-    if (!live.isYes()) {
-      return Optional.of(live.reason());
-    }
-    return serving.isClosing() ? Optional.of("the replica is closed") : Optional.empty();
+    return live.isYes() ? Optional.empty() : Optional.of(live.reason());
   }
 
   private Optional<String> groupsBehind() {

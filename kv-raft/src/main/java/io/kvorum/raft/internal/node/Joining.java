@@ -37,7 +37,8 @@ public final class Joining {
    *
    * @throws UnavailableException if nobody answers within the request timeout, or a {@link
    *     Formation} does not end
-   * @throws InvalidArgumentException if the group is one of another cluster
+   * @throws InvalidArgumentException if the group is one of another cluster, or the directory is
+   *     that of another replica
    */
   public static NodeSettings withMembers(NodeSettings settings) {
     Map<String, String> found;
@@ -47,6 +48,7 @@ public final class Joining {
       found = Map.of(); // a damaged log is told of when it is opened
     }
     if (!knowsItsGroup(settings, found.keySet())) {
+      ReplicaIdentity.find(settings.dataDir()).ifPresent(identity -> identity.check(settings));
       found =
           settings.bootstrap() == Bootstrap.SEEDS && settings.replicas() > 0
               ? new Formation(settings, InetAddress::getAllByName).members()

@@ -235,6 +235,17 @@ public final class ReplicaIdentity implements Memory {
     }
   }
 
+  /**
+   * Refuses the directory of another replica, before a start waits for its group.
+   *
+   * @throws InvalidArgumentException with the names that the directory has
+   */
+  void check(NodeSettings settings) {
+    if (!properties.containsKey(RECOVERS)) { // claim tells of that
+      compare(settings.dataDir(), properties, settings.cluster(), settings.self().id());
+    }
+  }
+
   /** Whether the directory was made or last started as that of a group of one. */
   boolean isAlone() {
     return replica().equals(properties.getProperty(MEMBERS));

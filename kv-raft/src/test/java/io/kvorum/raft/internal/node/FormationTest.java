@@ -141,6 +141,16 @@ class FormationTest {
   }
 
   @Test
+  void theDirectoryOfAnotherReplicaIsRefusedBeforeAnyWait() throws IOException {
+    String own = address();
+    Files.createDirectories(folder.resolve("a"));
+    Files.writeString(folder.resolve("a/IDENTITY"), "cluster=kvorum\nreplica=n1\nmembers=n1\n");
+    assertThatThrownBy(() -> instance("a", own, own).startTimeout(Duration.ofSeconds(1)).start())
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContainingAll("holds the data of", "n1");
+  }
+
+  @Test
   void aSeedWithTheSameIdOrOfAnotherClusterIsRefused() throws IOException {
     String own = address();
     String seed = address();
