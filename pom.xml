@@ -89,6 +89,7 @@
     <guava-testlib.version>33.4.8-jre</guava-testlib.version> <!-- the ConcurrentMap suite, for KvMap.asMap -->
     <spring.boot3.version>3.5.16</spring.boot3.version>    <!-- the starter's tests run on Spring Boot 3, too -->
     <spring.session3.version>3.5.7</spring.session3.version> <!-- the one of that Spring Boot -->
+    <spring.boot3.integration.version>6.5.10</spring.boot3.integration.version> <!-- likewise -->
 
     <!-- Build. -->
     <errorprone.version>2.42.0</errorprone.version>        <!-- the last that runs on JDK 17 -->
@@ -155,6 +156,8 @@
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-core</artifactId><version>${shedlock.version}</version></dependency>
       <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><version>${shedlock.version}</version></dependency>
+      <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock.version}</version></dependency>
+      <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-provider-jdbc-template</artifactId><version>${shedlock.version}</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-rng-client-api</artifactId><version>${commons.rng.version}</version></dependency>
       <dependency><groupId>org.apache.commons</groupId><artifactId>commons-rng-sampling</artifactId><version>${commons.rng.version}</version></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>

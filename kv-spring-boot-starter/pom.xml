@@ -39,6 +39,8 @@
     <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId><optional>true</optional></dependency>
     <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-core</artifactId><optional>true</optional></dependency>
+    <!-- For the filter that answers an outage with 503. -->
+    <dependency><groupId>jakarta.servlet</groupId><artifactId>jakarta.servlet-api</artifactId><scope>provided</scope></dependency>
     <!-- For the annotation AutoConfigureTestKvorum. -->
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId><optional>true</optional></dependency>
     <!-- The compiler looks for the annotations of the actuator's classes. -->
@@ -48,6 +50,14 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-session</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><scope>test</scope></dependency>
+    <!-- One suite runs on the adapters and on the JDBC back ends that they replace. -->
+    <dependency><groupId>org.springframework.session</groupId><artifactId>spring-session-jdbc</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-jdbc</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-provider-jdbc-template</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
+    <!-- For the tests of a scheduled job at a stop, and of a WebSocket at a logout. -->
+    <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-websocket</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -102,6 +112,7 @@
               <classpathDependencyExcludes>
                 <exclude>org.springframework*:*</exclude>
                 <exclude>org.apache.tomcat.embed:*</exclude>
+                <exclude>jakarta.servlet:*</exclude>
                 <exclude>io.micrometer:*</exclude>
                 <exclude>io.projectreactor:*</exclude>
                 <exclude>ch.qos.logback:*</exclude>
@@ -115,6 +126,9 @@
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-integration</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
                 <additionalClasspathDependency><groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId><version>${spring.session3.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.session</groupId><artifactId>spring-session-jdbc</artifactId><version>${spring.session3.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-jdbc</artifactId><version>${spring.boot3.integration.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-websocket</artifactId><version>${spring.boot3.version}</version></additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
           </execution>

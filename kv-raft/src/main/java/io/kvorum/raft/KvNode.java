@@ -405,8 +405,8 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Whether this replica may go on as it is. If not, it is closed or has failed for good, and only another start
-   * can help. For the liveness probe of your service.
+   * Whether this replica may go on as it is. If not, it is closed or has failed for good, and only
+   * another start can help. For the liveness probe of your service.
    */
   public HealthAnswer live() {
     return first.live();

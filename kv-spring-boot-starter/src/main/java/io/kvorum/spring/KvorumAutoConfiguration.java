@@ -20,16 +20,18 @@ import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Starts a replica or a client with the service, and stops it with the service. Spring closes a
- * bean after those that use it, and after the web server has finished its requests.
+ * Starts a replica or a client with the service, and stops it with the service. It closes after all
+ * beans, and after the web server has finished its requests.
  */
 @AutoConfiguration
 @ConditionalOnBooleanProperty(name = "kvorum.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(KvorumProperties.class)
+@Import(TrainingRun.class)
 public class KvorumAutoConfiguration {
 
   static final String NODE = "kvNode";
@@ -41,27 +43,42 @@ public class KvorumAutoConfiguration {
     return new KvorumBinding(name -> true);
   }
 
+  @Bean
+  static LastToClose kvorumLastToClose() {
+    return new LastToClose();
+  }
+
+  @Bean
+  static RatisLogLevels kvorumLogLevels() {
+    return new RatisLogLevels();
+  }
+
   /** The replica. It is never lazy: the other replicas count on it. */
   @Lazy(false)
-  @Bean(name = NODE, destroyMethod = "close")
+  @Bean(name = NODE, destroyMethod = "")
   @Conditional(IsReplica.class)
   @ConditionalOnMissingBean
   public KvNode kvNode(
       KvorumProperties properties,
       KvorumBinding binding,
-      ObjectProvider<KvNodeCustomizer> customizers) {
+      ObjectProvider<KvNodeCustomizer> customizers,
+      LastToClose last) {
     KvNode.Builder builder = KvNode.builder();
     properties.describe(builder, binding.values());
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
-    return builder.start();
+    KvNode node = builder.start();
+    last.set(node::close);
+    return node;
   }
 
   /** Takes the place of the replica with {@code kvorum.client=true}. */
   @Lazy(false)
-  @Bean(name = CLIENT, destroyMethod = "close")
+  @Bean(name = CLIENT, destroyMethod = "")
   @ConditionalOnMissingBean({KvNode.class, KvorumClient.class})
-  KvorumClient kvorumClient(KvorumProperties properties, KvorumBinding binding) {
-    return properties.client(binding.values()).start();
+  KvorumClient kvorumClient(KvorumProperties properties, KvorumBinding binding, LastToClose last) {
+    KvorumClient client = properties.client(binding.values()).start();
+    last.set(client::close);
+    return client;
   }
 
   /** The replicated store, with the timeout of the properties. */
@@ -96,6 +113,7 @@ public class KvorumAutoConfiguration {
   /** Only where the service has Micrometer. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(MeterBinder.class)
+  @Conditional(TrainingRun.IsOff.class)
   static class Metrics {
 
     @Bean(destroyMethod = "close")

@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -65,13 +66,21 @@ final class KvorumBoot3HealthAutoConfiguration {
     }
 
     static Object kvorumLive(ObjectProvider<KvNode> nodes) {
-      KvNode node = nodes.getIfAvailable();
-      return indicator(node == null ? () -> ProbeMembers.CLIENT_LIVES : node::live, "DOWN");
+      return indicator(() -> ask(nodes, KvNode::live, () -> ProbeMembers.CLIENT_LIVES), "DOWN");
     }
 
     static Object kvorumReady(ObjectProvider<KvNode> nodes, ObjectProvider<KvorumClient> clients) {
+      return indicator(
+          () -> ask(nodes, KvNode::ready, () -> clients.getObject().ready()), "OUT_OF_SERVICE");
+    }
+
+    /* Not before the first question: a training run starts no replica. */
+    private static HealthAnswer ask(
+        ObjectProvider<KvNode> nodes,
+        Function<KvNode, HealthAnswer> question,
+        Supplier<HealthAnswer> client) {
       KvNode node = nodes.getIfAvailable();
-      return indicator(node == null ? clients.getObject()::ready : node::ready, "OUT_OF_SERVICE");
+      return node == null ? client.get() : question.apply(node);
     }
 
     static Object kvorumProbes(Environment environment) {

@@ -4,6 +4,7 @@ package io.kvorum.spring;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.observe.HealthAnswer;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -37,15 +38,15 @@ public class KvorumHealthAutoConfiguration {
   /** Whether this process can go on, see {@link KvNode#live}. */
   @Bean(ProbeMembers.LIVE)
   @ConditionalOnBean(KvNode.class)
-  public HealthIndicator kvorumLive(KvNode node) {
-    return () -> health(node.live(), Status.DOWN);
+  public HealthIndicator kvorumLive(ObjectProvider<KvNode> node) {
+    return () -> health(node.getObject().live(), Status.DOWN);
   }
 
   /** Whether requests can be sent to this replica, see {@link KvNode#ready}. */
   @Bean(ProbeMembers.READY)
   @ConditionalOnBean(KvNode.class)
-  public HealthIndicator kvorumReady(KvNode node) {
-    return () -> health(node.ready(), Status.OUT_OF_SERVICE);
+  public HealthIndicator kvorumReady(ObjectProvider<KvNode> node) {
+    return () -> health(node.getObject().ready(), Status.OUT_OF_SERVICE);
   }
 
   @Bean(ProbeMembers.LIVE)

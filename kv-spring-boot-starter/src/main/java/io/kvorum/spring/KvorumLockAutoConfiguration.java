@@ -3,10 +3,14 @@ package io.kvorum.spring;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.lock.Lease;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.beans.factory.ObjectFactory;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -14,6 +18,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /** Provides the locks of Spring Integration and ShedLock, unless the service has its own. */
@@ -25,12 +30,15 @@ final class KvorumLockAutoConfiguration {
   static final String TIME_TO_LIVE = "lock-registry.time-to-live";
   static final String JOB_TIME_TO_LIVE = "shedlock.time-to-live";
 
-  private static Lease lease(
-      ReplicatedKv kv, KvorumBinding binding, String property, Duration otherwise) {
+  private static <T> T adapter(
+      Function<Duration, T> constructor,
+      KvorumBinding binding,
+      String property,
+      Duration otherwise) {
     Duration timeToLive =
         Objects.requireNonNullElse(binding.values().duration(property), otherwise);
     try {
-      return Lease.open(kv, timeToLive);
+      return constructor.apply(timeToLive);
     } catch (InvalidArgumentException e) {
       throw new InvalidArgumentException(PropertyNames.full(property) + ": " + e.getMessage());
     }
@@ -43,9 +51,10 @@ final class KvorumLockAutoConfiguration {
     /** Takes the properties so that they are bound before the binding is asked. */
     @Bean
     @ConditionalOnMissingBean(LockRegistry.class)
-    LeaseLockRegistry kvorumLockRegistry(
+    KvorumLockRegistry kvorumLockRegistry(
         ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
-      return new LeaseLockRegistry(lease(kv, binding, TIME_TO_LIVE, Duration.ofSeconds(10)));
+      return adapter(
+          time -> new KvorumLockRegistry(kv, time), binding, TIME_TO_LIVE, Duration.ofSeconds(10));
     }
   }
 
@@ -56,9 +65,47 @@ final class KvorumLockAutoConfiguration {
     /** Its lease lives longer than that of the registry: a job is not told of a loss. */
     @Bean
     @ConditionalOnMissingBean(LockProvider.class)
-    LeaseLockProvider kvorumLockProvider(
+    KvorumLockProvider kvorumLockProvider(
         ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
-      return new LeaseLockProvider(kv, lease(kv, binding, JOB_TIME_TO_LIVE, Duration.ofMinutes(1)));
+      return adapter(
+          time -> new KvorumLockProvider(kv, time),
+          binding,
+          JOB_TIME_TO_LIVE,
+          Duration.ofMinutes(1));
+    }
+
+    @Bean
+    @Lazy
+    Wrapped kvorumWrappedLockProvider(
+        ReplicatedKv kv, KvorumBinding binding, KvorumProperties bound) {
+      return new Wrapped(kvorumLockProvider(kv, binding, bound));
+    }
+
+    /**
+     * Offers the provider to a LockProvider bean of the service that wraps it, and to no other
+     * bean. It cannot be a bean itself then: ShedLock refuses two providers, even if one is
+     * primary.
+     */
+    @Bean
+    static BeanFactoryPostProcessor kvorumLockProviderToWrap() {
+      return beans -> {
+        String[] wrappers = beans.getBeanNamesForType(LockProvider.class, true, false);
+        ObjectFactory<Object> provider =
+            () ->
+                Stream.of(wrappers).anyMatch(beans::isCurrentlyInCreation)
+                    ? beans.getBean(Wrapped.class).provider()
+                    : "no candidate";
+        if (beans.getBeanNamesForType(ExtensibleLockProvider.class, true, false).length == 0) {
+          beans.registerResolvableDependency(ExtensibleLockProvider.class, provider);
+        }
+      };
+    }
+
+    record Wrapped(KvorumLockProvider provider) implements AutoCloseable {
+      @Override
+      public void close() {
+        provider.close();
+      }
     }
   }
 }

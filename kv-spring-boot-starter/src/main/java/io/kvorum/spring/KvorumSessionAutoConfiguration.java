@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.spring;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -14,18 +17,23 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.convert.DurationStyle;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.convert.ConversionService;
 import org.springframework.core.env.Environment;
-import org.springframework.core.io.ResourceLoader;
 import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.session.FlushMode;
+import org.springframework.session.IndexResolver;
 import org.springframework.session.MapSession;
+import org.springframework.session.SaveMode;
+import org.springframework.session.Session;
 import org.springframework.session.SessionIdGenerator;
 import org.springframework.session.SessionRepository;
-import org.springframework.session.UuidSessionIdGenerator;
+import org.springframework.session.config.SessionRepositoryCustomizer;
 import org.springframework.session.config.annotation.web.http.SpringHttpSessionConfiguration;
 import org.springframework.util.ClassUtils;
 
@@ -48,18 +56,52 @@ import org.springframework.util.ClassUtils;
 final class KvorumSessionAutoConfiguration {
 
   static final String ENABLED = "session.enabled";
+  static final String SAVE_MODE = "session.save-mode";
+  static final String FLUSH_MODE = "session.flush-mode";
+  static final String FORMAT = "session.format";
 
   @Bean
-  StoredSessions sessionRepository(
+  SessionEventRelay kvorumSessionEvents(ApplicationEventPublisher context) {
+    return new SessionEventRelay(context);
+  }
+
+  /** Takes the properties so that they are bound before the binding is asked. */
+  @Bean
+  KvorumSessionRepository sessionRepository(
       ReplicatedKv kv,
+      KvorumBinding binding,
+      KvorumProperties bound,
       Environment environment,
-      ResourceLoader resources,
-      ObjectProvider<SessionIdGenerator> ids) {
-    return new StoredSessions(
-        kv,
-        timeout(environment),
-        ids.getIfAvailable(UuidSessionIdGenerator::getInstance),
-        resources.getClassLoader());
+      SessionEventRelay events,
+      ObjectProvider<SessionIdGenerator> ids,
+      ObjectProvider<IndexResolver<Session>> users,
+      @Qualifier("springSessionConversionService") ObjectProvider<ConversionService> conversion,
+      ObjectProvider<SessionRepositoryCustomizer<KvorumSessionRepository>> customizers) {
+    PropertyValues values = binding.values();
+    SaveMode save =
+        values.of(SAVE_MODE, SaveMode.class, "on-set-attribute, on-get-attribute and always");
+    FlushMode flush = values.of(FLUSH_MODE, FlushMode.class, "on-save and immediate");
+    Integer format = values.of(FORMAT, Integer.class, "1 and 2");
+    if (format != null && format != 1 && format != 2) {
+      throw new InvalidArgumentException(
+          PropertyNames.full(FORMAT) + " is \"" + format + "\": allowed are 1 and 2");
+    }
+    KvorumSessionRepository sessions = new KvorumSessionRepository(kv);
+    try {
+      sessions.setDefaultMaxInactiveInterval(timeout(environment));
+      Optional.ofNullable(save).ifPresent(sessions::setSaveMode);
+      Optional.ofNullable(flush).ifPresent(sessions::setFlushMode);
+      Optional.ofNullable(format).ifPresent(sessions::setFormat);
+      sessions.setApplicationEventPublisher(events::publish);
+      ids.ifAvailable(sessions::setSessionIdGenerator);
+      users.ifUnique(sessions::setIndexResolver);
+      conversion.ifAvailable(sessions::setConversionService);
+      customizers.orderedStream().forEach(customizer -> customizer.customize(sessions));
+      return sessions;
+    } catch (RuntimeException e) {
+      sessions.close();
+      throw e;
+    }
   }
 
   /* Read by name: Spring Boot 3 and 4 have these properties in different classes. */

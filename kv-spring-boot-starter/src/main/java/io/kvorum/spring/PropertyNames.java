@@ -68,7 +68,10 @@ final class PropertyNames {
                   "sync-mode",
                   "lock-registry.time-to-live",
                   "shedlock.time-to-live",
-                  "session.enabled"))
+                  "session.enabled",
+                  "session.save-mode",
+                  "session.flush-mode",
+                  "session.format"))
           .toList();
 
   /** Words of other products, in their {@link #plain} form. */

@@ -14,27 +14,34 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP session as the store has it. Numbers are big-endian, a field is its length (4 bytes) and
- * its bytes, and texts are UTF-8.
+ * An HTTP session of format 1. Numbers are big-endian, a field is its length (4 bytes) and its
+ * bytes, and texts are UTF-8.
  *
  * <pre>
  * version (1 byte: 1)  created  accessed  timeout (8 bytes each, milliseconds)
  * hasUser (1 byte)  [user field]  count (4 bytes)  count * (name field, value field)
+ * [shared (8 bytes, milliseconds)]
  * </pre>
  *
  * @param timeout how long it lives after an access; negative: for ever
  * @param attributes in the form of Java serialization
+ * @param shared when there was last a sign of version 0.3; null if that version wrote the record
  */
 record SessionState(
     Instant created,
     Instant accessed,
     Duration timeout,
     @Nullable String user,
-    Map<String, byte[]> attributes) {
+    Map<String, byte[]> attributes,
+    @Nullable Instant shared) {
 
   static final Codec<SessionState> CODEC = Codec.of(SessionState::encode, SessionState::decode);
 
   private static final int VERSION = 1;
+
+  SessionState sharedAt(Instant time) {
+    return new SessionState(created, accessed, timeout, user, attributes, time);
+  }
 
   private byte[] encode() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -52,10 +59,13 @@ record SessionState(
       write(out, Codec.utf8().encode(attribute.getKey()));
       write(out, attribute.getValue());
     }
+    if (shared != null) {
+      out.writeLong(shared.toEpochMilli());
+    }
     return bytes.toByteArray();
   }
 
-  private static void write(DataOutputStream out, byte[] field) throws IOException {
+  static void write(DataOutputStream out, byte[] field) throws IOException {
     out.writeInt(field.length);
     out.write(field);
   }
@@ -74,10 +84,11 @@ record SessionState(
     for (int count = in.readInt(); count > 0; count--) {
       attributes.put(Codec.utf8().decode(field(in)), field(in));
     }
-    return new SessionState(created, accessed, timeout, user, attributes);
+    Instant shared = in.available() == 0 ? null : Instant.ofEpochMilli(in.readLong());
+    return new SessionState(created, accessed, timeout, user, attributes, shared);
   }
 
-  private static byte[] field(DataInputStream in) throws IOException {
+  static byte[] field(DataInputStream in) throws IOException {
     int length = in.readInt();
     if (length < 0 || length > in.available()) {
       throw new IOException("a session is cut short");

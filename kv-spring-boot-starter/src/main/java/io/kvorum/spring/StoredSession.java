@@ -4,123 +4,193 @@ package io.kvorum.spring;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.springframework.session.FindByIndexNameSessionRepository;
-import org.springframework.session.MapSession;
-import org.springframework.session.PrincipalNameIndexResolver;
+import org.springframework.session.SaveMode;
 import org.springframework.session.Session;
 
-/** One request's copy of an HTTP session. It knows what has changed since it was read or saved. */
+/**
+ * One request's copy of an HTTP session. It reads an attribute when that is asked for, and knows
+ * what has changed since the session was read or saved. One thread at a time.
+ */
 final class StoredSession implements Session {
 
-  private static final PrincipalNameIndexResolver<Session> USER =
-      new PrincipalNameIndexResolver<>();
-  private static final Set<String> ATTRIBUTES_OF_USER =
-      Set.of(FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME, "SPRING_SECURITY_CONTEXT");
+  private final KvorumSessionRepository repository;
+  private final UUID key;
+  private final Instant created;
+  private final Function<String, @Nullable Object> reader;
+  private final Set<String> names;
 
-  private final MapSession values;
-  private final Set<String> changedAttributes = new HashSet<>();
-  private @Nullable String storedId;
-  private Instant storedAccess;
+  /** The attributes that were read or set; null for one that cannot be read. */
+  private final Map<String, @Nullable Object> values = new HashMap<>();
+
+  private final Set<String> changed = new HashSet<>();
+  private String id;
+  private Instant accessed;
+  private Duration timeout;
   private boolean isTimeoutChanged;
 
-  /**
-   * A session with these values.
-   *
-   * @param storedId its id in the store; null if it is new
-   */
-  StoredSession(MapSession values, @Nullable String storedId) {
-    this.values = values;
-    this.storedId = storedId;
+  private boolean isWhole;
+  private @Nullable String storedId;
+  private Instant storedAccess;
+
+  /** A new session. */
+  StoredSession(KvorumSessionRepository repository, String id, Duration timeout) {
+    this.repository = repository;
+    this.key = UUID.randomUUID();
+    this.created = Instant.now();
+    this.reader = name -> null;
+    this.names = new HashSet<>();
+    this.id = id;
+    this.accessed = created;
+    this.timeout = timeout;
     this.storedAccess = access();
   }
 
-  @Nullable String storedId() {
-    return storedId;
+  /**
+   * A session of the store.
+   *
+   * @param reader gives the value of an attribute, or null
+   */
+  StoredSession(
+      KvorumSessionRepository repository,
+      FoundSession found,
+      Function<String, @Nullable Object> reader) {
+    this.repository = repository;
+    this.key = Objects.requireNonNullElseGet(found.key(), UUID::randomUUID);
+    this.created = found.created();
+    this.reader = reader;
+    this.names = new HashSet<>(found.names());
+    this.id = found.id();
+    this.accessed = found.accessed();
+    this.timeout = found.timeout();
+    this.isWhole = found.key() == null;
+    this.storedId = id;
+    this.storedAccess = accessed;
+    if (repository.saveMode() == SaveMode.ALWAYS) {
+      changed.addAll(names);
+    }
+  }
+
+  boolean isNew() {
+    return storedId == null;
+  }
+
+  /** Whether it has format 1. */
+  boolean isWhole() {
+    return isWhole;
+  }
+
+  void makeWhole() {
+    isWhole = true;
   }
 
   boolean hasChanges() {
-    return !getId().equals(storedId)
+    return !id.equals(storedId)
         || !access().equals(storedAccess)
         || isTimeoutChanged
-        || !changedAttributes.isEmpty();
+        || !changed.isEmpty();
   }
 
-  /** The state of a new session, before its {@link #changes}. */
-  SessionState blank() {
-    return new SessionState(
-        getCreationTime(), storedAccess, getMaxInactiveInterval(), null, Map.of());
+  /** Whether an attribute was asked for, and could not be read. */
+  boolean hasUnreadable() {
+    return values.containsValue(null);
   }
 
-  /** Applies the changes to a stored state, and keeps what other requests have changed. */
-  UnaryOperator<SessionState> changes(Function<Object, byte[]> serializer) {
-    Map<String, byte[]> written = new TreeMap<>();
-    for (String name : changedAttributes) {
-      Object value = getAttribute(name);
+  Set<String> changedAttributes() {
+    return Set.copyOf(changed);
+  }
+
+  SessionChanges changes(
+      Function<Object, byte[]> serializer, boolean setsUser, @Nullable String user) {
+    Map<String, byte[]> written = new HashMap<>();
+    Set<String> removed = new HashSet<>();
+    for (String name : changed) {
+      Object value = value(name);
       if (value != null) {
         written.put(name, serializer.apply(value));
+      } else if (!names.contains(name)) { // else it cannot be read, and stays as it is
+        removed.add(name);
       }
     }
-    boolean isUserChanged = ATTRIBUTES_OF_USER.stream().anyMatch(changedAttributes::contains);
-    String user = isUserChanged ? USER.resolveIndexValueFor(this) : null;
-    return stored -> {
-      Map<String, byte[]> attributes = new TreeMap<>(stored.attributes());
-      attributes.keySet().removeAll(changedAttributes);
-      attributes.putAll(written);
-      boolean isPassed =
-          !stored.accessed().equals(storedAccess) && stored.accessed().isAfter(access());
-      return new SessionState(
-          stored.created(),
-          isPassed ? stored.accessed() : access(),
-          isTimeoutChanged ? getMaxInactiveInterval() : stored.timeout(),
-          isUserChanged ? user : stored.user(),
-          attributes);
-    };
+    return new SessionChanges(
+        key,
+        id,
+        storedId,
+        created.truncatedTo(ChronoUnit.MILLIS),
+        access(),
+        storedAccess,
+        timeout,
+        isTimeoutChanged,
+        user,
+        setsUser,
+        written,
+        removed);
   }
 
   /* As exactly as the store keeps it. */
   private Instant access() {
-    return getLastAccessedTime().truncatedTo(ChronoUnit.MILLIS);
+    return accessed.truncatedTo(ChronoUnit.MILLIS);
   }
 
   void saved() {
-    storedId = getId();
-    changedAttributes.clear();
+    storedId = id;
+    changed.clear();
     storedAccess = access();
     isTimeoutChanged = false;
   }
 
+  private @Nullable Object value(String name) {
+    if (names.contains(name) && !values.containsKey(name)) {
+      values.put(name, reader.apply(name));
+    }
+    return values.get(name);
+  }
+
   @Override
   public String getId() {
-    return values.getId();
+    return id;
   }
 
   @Override
   public String changeSessionId() {
-    return values.changeSessionId();
+    id = repository.newId();
+    return id;
   }
 
   @Override
-  @SuppressWarnings("TypeParameterUnusedInFormals")
+  @SuppressWarnings({"TypeParameterUnusedInFormals", "unchecked"})
   public <T> @Nullable T getAttribute(String name) {
-    return values.getAttribute(name);
+    Object value = value(name);
+    if (value != null && repository.saveMode() == SaveMode.ON_GET_ATTRIBUTE) {
+      changed.add(name);
+    }
+    return (T) value;
   }
 
   @Override
   public Set<String> getAttributeNames() {
-    return values.getAttributeNames();
+    return new HashSet<>(names);
   }
 
   @Override
   public void setAttribute(String name, @Nullable Object value) {
-    values.setAttribute(name, value);
-    changedAttributes.add(name);
+    if (value != null) {
+      names.add(name);
+      values.put(name, value);
+    } else if (names.remove(name)) {
+      values.remove(name);
+    } else {
+      return; // another request may have set it meanwhile
+    }
+    changed.add(name);
+    repository.flush(this);
   }
 
   @Override
@@ -130,32 +200,34 @@ final class StoredSession implements Session {
 
   @Override
   public Instant getCreationTime() {
-    return values.getCreationTime();
+    return created;
   }
 
   @Override
   public void setLastAccessedTime(Instant time) {
-    values.setLastAccessedTime(time);
+    accessed = time;
+    repository.flush(this);
   }
 
   @Override
   public Instant getLastAccessedTime() {
-    return values.getLastAccessedTime();
+    return accessed;
   }
 
   @Override
   public void setMaxInactiveInterval(Duration interval) {
-    values.setMaxInactiveInterval(interval);
+    timeout = interval;
     isTimeoutChanged = true;
+    repository.flush(this);
   }
 
   @Override
   public Duration getMaxInactiveInterval() {
-    return values.getMaxInactiveInterval();
+    return timeout;
   }
 
   @Override
   public boolean isExpired() {
-    return values.isExpired();
+    return SessionChanges.isOver(accessed, timeout);
   }
 }

@@ -37,7 +37,9 @@ final class ThrowawayReplica implements ImportSelector {
             "max-value-size",
             "sync-mode",
             KvorumLockAutoConfiguration.TIME_TO_LIVE,
-            KvorumLockAutoConfiguration.JOB_TIME_TO_LIVE);
+            KvorumLockAutoConfiguration.JOB_TIME_TO_LIVE,
+            KvorumSessionAutoConfiguration.SAVE_MODE,
+            KvorumSessionAutoConfiguration.FLUSH_MODE);
 
     @Bean
     static KvorumBinding kvorumBinding() {

@@ -96,7 +96,7 @@ class AutoConfigureTest {
                       KvorumSessionAutoConfiguration.class))
               .withBean(KvNode.class, group::node, bean -> bean.setDestroyMethodName(""));
       service
-          .withPropertyValues("server.servlet.session.timeout=90")
+          .withPropertyValues("server.servlet.session.timeout=90", "kvorum.session.enabled=true")
           .run(
               context -> {
                 assertThat(context).hasSingleBean(LockRegistry.class);
@@ -108,6 +108,21 @@ class AutoConfigureTest {
                             .getMaxInactiveInterval())
                     .hasSeconds(90);
               });
+      service.run(
+          context ->
+              assertThat(context).as("beside the JDBC store").doesNotHaveBean("sessionRepository"));
+      service
+          .withClassLoader(new FilteredClassLoader("org.springframework.session.jdbc"))
+          .run(context -> assertThat(context).hasBean("sessionRepository"));
+      for (String name : List.of("save-mode", "flush-mode", "format")) {
+        service
+            .withPropertyValues("kvorum.session.enabled=true", "kvorum.session." + name + "=3")
+            .run(
+                context ->
+                    assertThat(context)
+                        .getFailure()
+                        .hasMessageContaining(name + " is \"3\": allowed"));
+      }
       service
           .withBean(DefaultLockRegistry.class)
           .withBean(LockProvider.class, () -> job -> Optional.empty())

@@ -7,10 +7,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
+import io.kvorum.spring.FaultyStore.Fault;
 import io.kvorum.testkit.KvorumTest;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.TestClock;
@@ -18,12 +20,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ConcurrentModificationException;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -33,6 +37,7 @@ import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.DistributedLock;
+import org.springframework.integration.support.locks.LockRegistry;
 
 /** The adapters for Spring Integration and ShedLock. */
 @KvorumTest
@@ -45,13 +50,13 @@ class LocksTest {
 
   private final ReplicatedKv kv;
   private final TestClock clock;
-  private final LeaseLockRegistry registry;
+  private final KvorumLockRegistry registry;
   private final Lease rival;
 
   LocksTest(ReplicatedKv kv, TestClock clock) {
     this.kv = kv;
     this.clock = clock;
-    this.registry = new LeaseLockRegistry(Lease.open(kv, LIFE));
+    this.registry = new KvorumLockRegistry(kv, LIFE);
     this.rival = Lease.open(kv, LIFE.multipliedBy(2));
   }
 
@@ -59,23 +64,6 @@ class LocksTest {
   void close() {
     registry.close();
     rival.close();
-  }
-
-  @Test
-  void aLockIsReentrantAndBelongsToItsThread() throws Exception {
-    Lock lock = registry.obtain("job");
-    lock.lock();
-    assertThat(registry.obtain("job").tryLock(-1, TimeUnit.SECONDS)).isTrue();
-    assertThat(CompletableFuture.supplyAsync(lock::tryLock).get()).isFalse();
-    assertThatThrownBy(() -> CompletableFuture.runAsync(lock::unlock).get())
-        .hasCauseInstanceOf(IllegalMonitorStateException.class);
-    lock.unlock();
-    assertThat(rival.tryLock("job")).isNull();
-    lock.unlock();
-    assertThat(rival.tryLock("job")).isNotNull();
-    assertThat(lock.tryLock(1, TimeUnit.MILLISECONDS)).isFalse();
-    assertThatThrownBy(() -> registry.obtain(new Object()))
-        .isInstanceOf(InvalidArgumentException.class);
   }
 
   @Test
@@ -107,12 +95,68 @@ class LocksTest {
   }
 
   @Test
+  void aLostLockStillExcludesTheThreadsOfItsProcess() throws Exception {
+    Lock lock = registry.obtain("job");
+    lock.lock();
+    clock.advance(LIFE);
+    assertThat(Outcome.elsewhere(lock::tryLock).get()).isFalse();
+    assertThatThrownBy(() -> registry.renewLock("job")).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(lock::lock).isInstanceOf(ConcurrentModificationException.class);
+    assertThat(Outcome.elsewhere(lock::tryLock).get()).isTrue();
+  }
+
+  @Test
+  void threadsQueueInTheirOrderBehindOneClaim() throws Exception {
+    HeldLock held = rival.lock("job", Duration.ZERO);
+    List<Integer> served = new CopyOnWriteArrayList<>();
+    LockRegistry<?> typed = registry;
+    for (int i = 1; i <= 20; i++) {
+      int number = i;
+      var unused =
+          Outcome.elsewhere(
+              () -> Outcome.of(() -> typed.executeLocked("job", () -> served.add(number))));
+      await().pollInterval(Duration.ofMillis(1)).until(() -> registry.size() == number);
+    }
+    assertThat(registry.obtain("job").tryLock(1, TimeUnit.MILLISECONDS)).isFalse();
+    await().until(() -> !kv.scan(LockKeys.queue("job", 0), 1).isEmpty());
+    assertThat(kv.scan(LockKeys.queue("job", 0), 20)).hasSize(1);
+    held.close();
+    await().atMost(LIFE).until(() -> registry.size() == 0);
+    assertThat(served).hasSize(20).isSorted();
+  }
+
+  @Test
+  void theLockOfAnEndedThreadIsFreed() throws Exception {
+    try (KvorumLockRegistry brief = new KvorumLockRegistry(kv, Duration.ofSeconds(2))) {
+      assertThat(Outcome.elsewhere(brief.obtain("job")::tryLock).get()).isTrue();
+      await().atMost(Duration.ofMinutes(1)).until(() -> brief.size() == 0);
+      assertThat(rival.tryLock("job")).isNotNull();
+    }
+  }
+
+  @Test
   @DisabledIfSystemProperty(named = "expected.spring.boot", matches = "3\\..*")
-  void aLockWithATimeToLiveIsReleased() {
+  void anExpiredLockLeavesNoHold() {
     DistributedLock lock = (DistributedLock) registry.obtain("job");
+    assertThatThrownBy(() -> lock.lock(Duration.ZERO)).isInstanceOf(InvalidArgumentException.class);
     lock.lock(Duration.ofMillis(1));
-    assertThat(rival.lock("job", Duration.ofMinutes(1)).isHeld()).isTrue();
-    assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
+    await().until(() -> registry.size() == 0);
+    assertThat(rival.tryLock("job")).isNotNull();
+  }
+
+  @Test
+  void aClosedRegistryEndsTheWaitsAndKeepsTheHolders() throws Exception {
+    Lock lock = registry.obtain("job");
+    lock.lock();
+    Future<String> waiter = Outcome.elsewhere(() -> Outcome.of(lock::lock));
+    await().until(() -> registry.size() == 2);
+    registry.close();
+    assertThat(waiter.get()).isEqualTo("IllegalStateException");
+    assertThatThrownBy(registry.obtain("another")::tryLock)
+        .isInstanceOf(IllegalStateException.class);
+    assertThat(rival.tryLock("job")).isNull();
+    lock.unlock();
+    assertThat(rival.tryLock("job")).isNotNull();
   }
 
   @Test
@@ -148,7 +192,7 @@ class LocksTest {
 
   @Test
   void aJobThatEndsLateLeavesTheLockOfTheNextOneAlone() {
-    try (LeaseLockProvider provider = provider(kv)) {
+    try (KvorumLockProvider provider = provider(kv)) {
       LockConfiguration job = job("job", LIFE, Duration.ZERO);
       SimpleLock late = provider.lock(job).orElseThrow();
       assertThat(kv.scan(KeyRange.all(), 3))
@@ -171,14 +215,13 @@ class LocksTest {
   void theJobsOfADeadProcessAreFreeWhenItsLeaseEnds(LocalCluster cluster) {
     LockConfiguration plain = job("plain", DAY, Duration.ZERO);
     LockConfiguration rare = job("rare", DAY, LIFE.multipliedBy(3));
-    try (Lease lease = Lease.open(kv, LIFE)) {
-      LeaseLockProvider dying = new LeaseLockProvider(kv, lease);
+    try (KvorumLockProvider dying = provider(kv)) {
       assertThat(dying.lock(plain)).isPresent();
       assertThat(dying.lock(rare)).isPresent();
       cluster.restart("n1"); // the lease stays with the node that has stopped
     }
 
-    try (LeaseLockProvider next = provider(cluster.awaitKv())) {
+    try (KvorumLockProvider next = provider(cluster.awaitKv())) {
       assertThat(next.lock(plain)).isEmpty();
       clock.advance(LIFE);
       next.lock(plain).orElseThrow().unlock();
@@ -191,9 +234,9 @@ class LocksTest {
   @Test
   void aJobKeepsItsLockOverAPauseOfAllAndWhileItsServiceStops() {
     LockConfiguration job = job("job", DAY, Duration.ZERO);
-    try (LeaseLockProvider other = provider(kv)) {
+    try (KvorumLockProvider other = provider(kv)) {
       SimpleLock running;
-      try (LeaseLockProvider stopping = provider(kv)) {
+      try (KvorumLockProvider stopping = provider(kv)) {
         running = stopping.lock(job).orElseThrow();
         clock.advance(LIFE.multipliedBy(2));
       }
@@ -205,8 +248,65 @@ class LocksTest {
     }
   }
 
-  private static LeaseLockProvider provider(ReplicatedKv kv) {
-    return new LeaseLockProvider(kv, Lease.open(kv, LIFE));
+  @Test
+  void aJobKeepsItsLockIfTheReplicaClosesBeforeItEnds(LocalCluster cluster) {
+    LockConfiguration plain = job("plain", DAY, Duration.ZERO);
+    LockConfiguration extended = job("extended", LIFE, Duration.ZERO);
+    KvorumLockProvider stopping = provider(kv);
+    SimpleLock running = stopping.lock(plain).orElseThrow();
+    SimpleLock brief = stopping.lock(extended).orElseThrow();
+    stopping.close();
+    assertThatThrownBy(() -> stopping.lock(plain)).isInstanceOf(IllegalStateException.class);
+    assertThat(brief.extend(DAY, Duration.ZERO)).isPresent();
+    cluster.restart("n1");
+
+    try (KvorumLockProvider next = provider(cluster.awaitKv())) {
+      clock.advance(DAY.dividedBy(2));
+      assertThat(next.lock(plain)).isEmpty();
+      assertThat(next.lock(extended)).isEmpty();
+      running.unlock(); // reaches no store
+      clock.advance(DAY.dividedBy(2));
+      next.lock(plain).orElseThrow().unlock();
+      next.lock(extended).orElseThrow().unlock();
+    }
+  }
+
+  @Test
+  void aTakeOrReleaseInDoubtIsSettled() {
+    LockConfiguration job = job("job", DAY, Duration.ZERO);
+    FaultyStore store = new FaultyStore(kv);
+    try (KvorumLockProvider unlucky = provider(store.kv);
+        KvorumLockProvider other = provider(kv)) {
+      for (Fault fault : Fault.values()) {
+        store.faults.add(fault);
+        SimpleLock lock = unlucky.lock(job).orElseThrow();
+        store.faults.add(fault);
+        lock = lock.extend(DAY, Duration.ZERO).orElseThrow();
+        assertThat(other.lock(job)).isEmpty();
+        store.faults.add(fault);
+        lock.unlock();
+        awaitFree(other, job);
+        awaitFree(unlucky, job);
+      }
+
+      store.faults.addAll(List.of(Fault.ANSWER_LOST, Fault.REQUEST_LOST, Fault.REQUEST_LOST));
+      assertThatThrownBy(() -> unlucky.lock(job("job", DAY, DAY)))
+          .isInstanceOf(OutcomeUnknownException.class);
+      awaitFree(other, job);
+      awaitFree(unlucky, job);
+    }
+  }
+
+  private static void awaitFree(LockProvider provider, LockConfiguration job) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> provider.lock(job), Optional::isPresent)
+        .orElseThrow()
+        .unlock();
+  }
+
+  private static KvorumLockProvider provider(ReplicatedKv kv) {
+    return new KvorumLockProvider(kv, LIFE);
   }
 
   private static LockConfiguration job(String name, Duration atMost, Duration atLeast) {

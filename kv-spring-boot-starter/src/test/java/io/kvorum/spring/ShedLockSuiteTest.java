@@ -20,12 +20,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class ShedLockSuiteTest extends AbstractExtensibleLockProviderIntegrationTest {
 
-  private final LeaseLockProvider provider;
-  private final LeaseLockProvider rival;
+  private final KvorumLockProvider provider;
+  private final KvorumLockProvider rival;
 
   ShedLockSuiteTest(ReplicatedKv kv) {
-    this.provider = new LeaseLockProvider(kv, Lease.open(kv, Lease.LONGEST));
-    this.rival = new LeaseLockProvider(kv, Lease.open(kv, Lease.LONGEST));
+    this.provider = new KvorumLockProvider(kv, Lease.LONGEST);
+    this.rival = new KvorumLockProvider(kv, Lease.LONGEST);
     rival.lock(lockConfig("warm")).orElseThrow().unlock(); // the suite's locks last two seconds
   }
 

@@ -64,6 +64,7 @@ class StarterTest {
     arguments.add("--server.port=0");
     arguments.add("--server.address=127.0.0.1");
     arguments.add("--spring.main.banner-mode=off");
+    arguments.add("--kvorum.session.enabled=true"); // the JDBC store is on the class path, too
     arguments.add("--management.endpoints.web.exposure.include=health,metrics");
     arguments.add("--management.endpoint.health.show-details=always");
     arguments.add("--management.endpoint.health.probes.enabled=true");
@@ -124,7 +125,8 @@ class StarterTest {
       context.getBean(ReplicatedKv.class).put(KEY, KEY);
       assertThat(node.kv().get(KEY)).isEqualTo(KEY);
       for (Class<?> adapter :
-          List.of(StoredSessions.class, LeaseLockRegistry.class, LeaseLockProvider.class)) {
+          List.of(
+              KvorumSessionRepository.class, KvorumLockRegistry.class, KvorumLockProvider.class)) {
         assertThat(context.getBeansOfType(adapter)).hasSize(1);
       }
       assertThat(get(context, "/actuator/metrics/kvorum.writes").body()).contains("success");
@@ -221,7 +223,7 @@ class StarterTest {
           .isEqualTo(302);
       assertThat(get(context, "/actuator/metrics").statusCode()).isEqualTo(200);
 
-      StoredSessions sessions = context.getBean(StoredSessions.class);
+      KvorumSessionRepository sessions = context.getBean(KvorumSessionRepository.class);
       assertThat(sessions.findByPrincipalName("user").values())
           .singleElement()
           .satisfies(session -> assertThat(session.getMaxInactiveInterval()).hasHours(2));

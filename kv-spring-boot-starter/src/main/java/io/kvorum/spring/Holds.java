@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import static java.util.Objects.requireNonNull;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.lock.Lease;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The local table of a lock adapter. Threads queue here for a key, and only the first one asks the
+ * store. Thread-safe.
+ *
+ * <ol>
+ *   <li>A key has at most one hold, and so this process has at most one claim for it in the store.
+ *   <li>The thread that has waited longest gets the next hold.
+ *   <li>A hold ends after its release has succeeded, however often that must be repeated.
+ *   <li>The table has nothing of a key without a hold.
+ *   <li>A closed table grants nothing. Its holds go on.
+ * </ol>
+ *
+ * @param <C> the claim in the store that a hold stands for
+ */
+@SuppressWarnings("CollectionUndefinedEquality") // a waiter is its future
+final class Holds<C> {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Holds.class);
+  private static final long PAUSE_MILLIS = 500;
+  private static final long IDLE_SECONDS = 5;
+
+  // Immutable after construction.
+  private final ReplicatedKv kv;
+  private final Lease lease;
+  private final ScheduledThreadPoolExecutor timer;
+  private final ExecutorService calls; // these wait for the store
+
+  // Guarded by this.
+  private final Map<String, Hold> holds = new HashMap<>();
+  private boolean isClosed;
+
+  /** The table closes the lease, once it is closed itself and has no granted hold. */
+  Holds(ReplicatedKv kv, Lease lease) {
+    this.kv = kv;
+    this.lease = lease;
+    this.timer = new ScheduledThreadPoolExecutor(1, Daemons.named("kvorum-holds"));
+    timer.setRemoveOnCancelPolicy(true);
+    timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    timer.allowCoreThreadTimeOut(true);
+    this.calls = Executors.newCachedThreadPool(Daemons.named("kvorum-holds-call"));
+  }
+
+  /** A hold of the key; null if it has one. */
+  synchronized @Nullable Hold tryEnter(String key) {
+    refuseIfClosed();
+    if (holds.containsKey(key)) {
+      return null;
+    }
+    Hold hold = new Hold(key, new LinkedHashSet<>());
+    holds.put(key, hold);
+    return hold;
+  }
+
+  /** Waits for a hold of the key, whatever interrupts come. */
+  Hold enter(String key) {
+    try {
+      return queue(key).join();
+    } catch (CompletionException e) {
+      throw closed();
+    }
+  }
+
+  /** Waits for a hold of the key; null if the time passes first. */
+  @Nullable Hold enter(String key, long nanos) throws InterruptedException {
+    CompletableFuture<Hold> turn = queue(key);
+    try {
+      return turn.get(nanos, TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      throw closed();
+    } catch (TimeoutException e) {
+      giveUp(key, turn);
+      return null;
+    } catch (InterruptedException e) {
+      giveUp(key, turn);
+      throw e;
+    }
+  }
+
+  private synchronized CompletableFuture<Hold> queue(String key) {
+    Hold free = tryEnter(key);
+    CompletableFuture<Hold> turn = new CompletableFuture<>();
+    if (free == null) {
+      requireNonNull(holds.get(key)).waiters.add(turn);
+    } else {
+      turn.complete(free);
+    }
+    return turn;
+  }
+
+  private void giveUp(String key, CompletableFuture<Hold> turn) {
+    synchronized (this) {
+      Hold current = holds.get(key);
+      if (current != null) {
+        current.waiters.remove(turn);
+      }
+    }
+    var unused = turn.thenAccept(Hold::leave); // it came at the same moment
+  }
+
+  /** The claim of the key's hold; null unless that hold is granted. */
+  synchronized @Nullable C claim(String key) {
+    Hold hold = holds.get(key);
+    return hold == null ? null : hold.claim;
+  }
+
+  /** The claims of all granted holds. */
+  synchronized List<C> claims() {
+    return holds.values().stream().map(hold -> hold.claim).filter(Objects::nonNull).toList();
+  }
+
+  /** The threads that have a hold or wait for one. */
+  synchronized int size() {
+    return holds.values().stream().mapToInt(hold -> 1 + hold.waiters.size()).sum();
+  }
+
+  synchronized boolean isClosed() {
+    return isClosed;
+  }
+
+  synchronized void refuseIfClosed() {
+    if (isClosed) {
+      throw closed();
+    }
+  }
+
+  private static IllegalStateException closed() {
+    return new IllegalStateException("the locks are closed");
+  }
+
+  /** Ends the waits. Granted holds keep the lease until the last one ends. */
+  void close() {
+    synchronized (this) {
+      isClosed = true;
+      for (Hold hold : holds.values()) {
+        hold.waiters.forEach(turn -> turn.completeExceptionally(closed()));
+        hold.waiters.clear();
+      }
+    }
+    closeLeaseIfUnused();
+  }
+
+  private void closeLeaseIfUnused() {
+    if (isClosed() && claims().isEmpty()) {
+      lease.close();
+    }
+  }
+
+  /**
+   * Runs a write, also in an interrupted thread. If it fails, the call returns, and the write is
+   * repeated in the background while it is needed and the replica runs.
+   *
+   * @param then runs after the last try
+   */
+  void persist(String what, Runnable write, BooleanSupplier isNeeded, Runnable then) {
+    boolean wasInterrupted = Thread.interrupted(); // as a job is when its service stops
+    try {
+      KvException failure = attempt(write, isNeeded, then);
+      if (failure != null) {
+        LOG.warn(
+            "{} has failed, and is repeated while the store runs: {}", what, failure.toString());
+      }
+    } finally {
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private @Nullable KvException attempt(Runnable write, BooleanSupplier isNeeded, Runnable then) {
+    boolean repeats = false;
+    try {
+      write.run();
+      return null;
+    } catch (KvException e) {
+      repeats = isNeeded.getAsBoolean() && !hasStopped();
+      return e;
+    } finally {
+      if (repeats) {
+        var unused =
+            later(
+                TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS), () -> attempt(write, isNeeded, then));
+      } else {
+        then.run();
+      }
+    }
+  }
+
+  private boolean hasStopped() {
+    return kv instanceof LeaseLog.Source source && source.leaseLog().hasStopped();
+  }
+
+  private Future<?> later(long nanos, Runnable task) {
+    return timer.schedule(() -> calls.execute(task), nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** The right to claim a key in the store, and later the claim. Any thread may end it. */
+  final class Hold {
+    private final String key;
+
+    // Guarded by the table.
+    private final Set<CompletableFuture<Hold>> waiters; // goes on to the next hold
+    private @Nullable C claim;
+    private @Nullable Future<?> alarm;
+
+    private Hold(String key, Set<CompletableFuture<Hold>> waiters) {
+      this.key = key;
+      this.waiters = waiters;
+    }
+
+    /**
+     * The store has granted the claim.
+     *
+     * @throws IllegalStateException if the table was closed meanwhile; release the claim then
+     */
+    void grant(C granted) {
+      synchronized (Holds.this) {
+        refuseIfClosed();
+        claim = granted;
+      }
+    }
+
+    /** Runs a task after a time, unless the hold ends or gets another alarm before. */
+    void alarm(long nanos, Runnable task) {
+      synchronized (Holds.this) {
+        cancelAlarm();
+        alarm = isCurrent() ? later(nanos, task) : null;
+      }
+    }
+
+    private void cancelAlarm() {
+      if (alarm != null) {
+        alarm.cancel(false);
+      }
+    }
+
+    boolean isCurrent() {
+      synchronized (Holds.this) {
+        return holds.get(key) == this;
+      }
+    }
+
+    /** Ends the hold once the release has succeeded, see {@link #persist}. */
+    void release(Runnable release) {
+      persist("The release of the lock \"" + key + "\"", release, this::isCurrent, this::leave);
+    }
+
+    /**
+     * The same for a claim that was not granted, and in the background: the caller has waited for
+     * the store already. Once the table is closed, the claim ends with the lease.
+     */
+    void takeBack(Runnable undo) {
+      synchronized (Holds.this) {
+        cancelAlarm();
+      }
+      String what = "Taking back the lock \"" + key + "\"";
+      calls.execute(() -> persist(what, undo, () -> !isClosed(), this::leave));
+    }
+
+    /** Ends a hold that has nothing in the store. Ending it again does nothing. */
+    void leave() {
+      synchronized (Holds.this) {
+        if (!isCurrent()) {
+          return;
+        }
+        cancelAlarm();
+        if (waiters.isEmpty()) {
+          holds.remove(key);
+        } else {
+          CompletableFuture<Hold> turn = waiters.iterator().next();
+          waiters.remove(turn);
+          Hold next = new Hold(key, waiters);
+          holds.put(key, next);
+          turn.complete(next);
+        }
+      }
+      closeLeaseIfUnused();
+    }
+  }
+}

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
+import io.kvorum.api.lock.Lease;
+import io.kvorum.spring.JobLocks.Run;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import net.javacrumbs.shedlock.core.AbstractSimpleLock;
+import net.javacrumbs.shedlock.core.ClockProvider;
+import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * ShedLock's locks in a store. A lock ends with its job, after {@code lockAtMostFor}, or when its
+ * process has been silent for the time to live, but never before {@code lockAtLeastFor}. The log
+ * counts these times. Thread-safe.
+ *
+ * <p>An unlock that does not reach the store returns, and is repeated in the background.
+ */
+public final class KvorumLockProvider implements ExtensibleLockProvider, AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(KvorumLockProvider.class);
+
+  private final ReplicatedKv kv;
+  private final Lease lease;
+  private final UUID process = UUID.randomUUID();
+  private final JobLocks locks;
+  private final Holds<Job> holds;
+
+  /**
+   * Locks in this store. Close the provider before the store.
+   *
+   * @param timeToLive how long a dead process keeps its locks, see {@link Lease#open}. A job is not
+   *     told of a loss, so choose more than the longest pause of a process
+   */
+  public KvorumLockProvider(ReplicatedKv kv, Duration timeToLive) {
+    this.lease = Lease.open(kv, timeToLive);
+    this.kv = kv;
+    this.locks = new JobLocks(kv);
+    this.holds = new Holds<>(kv, lease);
+  }
+
+  /**
+   * Takes the lock of a job if it is free. If this throws, the lock is not taken, or is given back
+   * as soon as the store answers.
+   *
+   * @throws IllegalStateException if the provider is closed
+   */
+  @Override
+  public Optional<SimpleLock> lock(LockConfiguration times) {
+    String name = times.getName();
+    holds.refuseIfClosed();
+    // After a pause the lease may not have announced again yet. And the entry brings the log's time
+    // up to date, so that a transaction sees no lock whose time is over.
+    locks.announce(lease, process);
+    Job earlier = holds.claim(name);
+    if (earlier != null && !kv.transact(tx -> locks.isHeldBy(tx, name, earlier.run))) {
+      earlier.hold.leave();
+    }
+    Holds<Job>.Hold hold = holds.tryEnter(name);
+    return hold == null ? Optional.empty() : new Job(name, hold).take(times);
+  }
+
+  /**
+   * Refuses further jobs. Those that run keep their locks until they end or {@code lockAtMostFor}
+   * is over, even if the store closes or the process ends before.
+   */
+  @Override
+  public void close() {
+    holds.close();
+    List<Job> running = holds.claims();
+    if (!running.isEmpty()) {
+      holds.persist(
+          "Keeping the locks of the running jobs beyond the stop",
+          () -> detach(running),
+          () -> !holds.claims().isEmpty(),
+          lease::close);
+    }
+  }
+
+  private void detach(List<Job> running) {
+    boolean unused =
+        kv.transact(
+            tx -> {
+              running.forEach(job -> locks.detach(tx, job.name, job.run, job.longest));
+              return true;
+            });
+  }
+
+  /** One run of a job. ShedLock calls it from one thread at a time. */
+  private final class Job {
+    private final String name;
+    private final Holds<Job>.Hold hold;
+    private final Run run = new Run(process, UUID.randomUUID());
+
+    /** The longest lockAtMostFor that the store may have got. */
+    private volatile Duration longest = Duration.ZERO;
+
+    /** Whether a write has ended with an unknown outcome. */
+    private volatile boolean isInDoubt;
+
+    Job(String name, Holds<Job>.Hold hold) {
+      this.name = name;
+      this.hold = hold;
+    }
+
+    Optional<SimpleLock> take(LockConfiguration times) {
+      boolean isTaken = false;
+      try {
+        isTaken = write(times, tx -> locks.isFree(tx, name) || locks.isHeldBy(tx, name, run));
+        if (!isTaken) {
+          hold.leave();
+          return Optional.empty();
+        }
+        hold.grant(this);
+        return Optional.of(new Held(times));
+      } catch (RuntimeException | Error e) {
+        if (isTaken || isInDoubt) {
+          hold.takeBack(() -> locks.undo(name, run));
+        } else {
+          hold.leave();
+        }
+        throw e;
+      }
+    }
+
+    /* The other instances may have skipped the job for a take in doubt, so it is tried again. */
+    private boolean write(LockConfiguration times, Predicate<Transaction> may) {
+      Duration most = times.getLockAtMostFor();
+      longest = most.compareTo(longest) > 0 ? most : longest;
+      Function<Transaction, Boolean> body =
+          tx -> {
+            if (!may.test(tx)) {
+              return false;
+            }
+            Duration least = Duration.between(ClockProvider.now(), times.getLockAtLeastUntil());
+            locks.write(tx, name, holds.isClosed() ? run.detached() : run, most, least);
+            return true;
+          };
+      try {
+        return kv.transact(body);
+      } catch (OutcomeUnknownException e) {
+        isInDoubt = true;
+        return kv.transact(body);
+      } finally { // by then the store has dropped the lock
+        hold.alarm(TimeUnit.NANOSECONDS.convert(longest), hold::leave);
+      }
+    }
+
+    private void release() {
+      boolean wasInDoubt = isInDoubt;
+      isInDoubt = true;
+      if (!kv.transact(tx -> locks.release(tx, name, run)) && !wasInDoubt) {
+        LOG.warn(
+            "The job {} has lost its lock before its end, and may have run twice at once. It took"
+                + " longer than lockAtMostFor, or this process was silent for longer than its time"
+                + " to live (kvorum.shedlock.time-to-live)",
+            name);
+      }
+    }
+
+    private final class Held extends AbstractSimpleLock {
+
+      Held(LockConfiguration times) {
+        super(times);
+      }
+
+      @Override
+      protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
+        hold.alarm(Long.MAX_VALUE, hold::leave); // the write sets it anew
+        if (hold.isCurrent() && write(longer, tx -> locks.isHeldBy(tx, name, run))) {
+          return Optional.of(new Held(longer));
+        }
+        hold.leave(); // ShedLock does not unlock after that
+        return Optional.empty();
+      }
+
+      @Override
+      protected void doUnlock() {
+        isInDoubt = false;
+        hold.release(Job.this::release);
+      }
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import io.kvorum.api.KvException;
+import io.kvorum.api.LockBusyException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.TryLaterException;
+import io.kvorum.api.UnavailableException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers that the store has failed an HTTP request. Spring asks for the session several times in
+ * a request, and each time would wait for a timeout of its own. One thread at a time.
+ */
+final class RequestOutage {
+
+  private static final ThreadLocal<RequestOutage> CURRENT = new ThreadLocal<>();
+  private static final int DEEPEST_CAUSE = 20;
+
+  private volatile @Nullable KvException failure;
+
+  /** The cause that says that the store cannot serve now; null if there is none. */
+  static @Nullable KvException in(Throwable thrown) {
+    Throwable cause = thrown;
+    for (int depth = 0; cause != null && depth < DEEPEST_CAUSE; depth++) {
+      if (cause instanceof TryLaterException
+          || cause instanceof OutcomeUnknownException
+          || cause instanceof StoreFailedException) {
+        return (KvException) cause;
+      }
+      cause = cause.getCause();
+    }
+    return null;
+  }
+
+  /** Calls the store, unless it has failed the request of this thread before. */
+  static <T extends @Nullable Object> T guard(Supplier<T> call) {
+    RequestOutage request = CURRENT.get();
+    KvException earlier = request == null ? null : request.failure;
+    if (earlier != null) {
+      throw new UnavailableException("the store has failed this request before", earlier);
+    }
+    try {
+      return call.get();
+    } catch (KvException e) {
+      note(e);
+      throw e;
+    }
+  }
+
+  /** Tells the request of this thread of an exception, if that has cost a timeout. */
+  static void note(Throwable thrown) {
+    RequestOutage request = CURRENT.get();
+    KvException cause = in(thrown);
+    boolean isOutage =
+        cause instanceof OutcomeUnknownException
+            || (cause instanceof UnavailableException && !(cause instanceof LockBusyException));
+    if (request != null && isOutage && request.failure == null) {
+      request.failure = cause;
+    }
+  }
+
+  /** Makes this the request of the thread, until the result is run. */
+  Runnable enter() {
+    RequestOutage outer = CURRENT.get();
+    CURRENT.set(this);
+    return outer == null ? CURRENT::remove : () -> CURRENT.set(outer);
+  }
+}
