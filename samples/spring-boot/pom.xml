@@ -22,6 +22,8 @@
     <java.version>17</java.version>
     <kvorum.version>0.4.0-SNAPSHOT</kvorum.version>
     <shedlock.version>6.6.1</shedlock.version>
+    <!-- The drill takes minutes: -Pnightly runs it too. -->
+    <excludedGroups>nightly</excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -109,6 +111,10 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>nightly</id>
+      <properties><excludedGroups/></properties>
+    </profile>
     <profile>
       <!-- Takes Kvorum from a folder that it was deployed to: -Dkvorum.repository=file:/path -->
       <id>kvorum-repository</id>

@@ -4,22 +4,21 @@ package sample;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.TryLaterException;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
-import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.scheduling.annotation.EnableScheduling;
-import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
-import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Keeps notes. Every replica takes and gives them, whichever one leads. */
+/**
+ * Keeps notes. Every replica takes and gives them, whichever one leads. Without a majority, the
+ * starter answers with 503.
+ */
 @SpringBootApplication
 @EnableScheduling
 @EnableSchedulerLock(defaultLockAtMostFor = "10m")
@@ -47,13 +46,6 @@ public class Notes {
     return text == null
         ? ResponseEntity.notFound().build()
         : ResponseEntity.ok(new String(text, UTF_8));
-  }
-
-  /** No leader for a moment, or too much at once: the client may try again. */
-  @ExceptionHandler(TryLaterException.class)
-  @ResponseStatus(HttpStatus.SERVICE_UNAVAILABLE)
-  String later(TryLaterException reason) {
-    return reason.getMessage();
   }
 
   private static byte[] key(String name) {

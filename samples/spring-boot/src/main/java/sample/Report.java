@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -13,6 +15,7 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 class Report {
 
+  private static final Logger LOG = LoggerFactory.getLogger(Report.class);
   private static final int KEPT = 1_000;
 
   private final Deque<String> runs = new ConcurrentLinkedDeque<>();
@@ -21,8 +24,11 @@ class Report {
   @SchedulerLock(name = "report")
   public void make() throws InterruptedException {
     Instant start = Instant.now();
+    LOG.debug("report begins at {}", start);
     Thread.sleep(100); // stands for the work
-    runs.add(start + " " + Instant.now());
+    Instant end = Instant.now();
+    LOG.debug("report ends at {}", end);
+    runs.add(start + " " + end);
     if (runs.size() > KEPT) {
       runs.remove();
     }
