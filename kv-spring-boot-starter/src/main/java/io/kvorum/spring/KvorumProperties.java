@@ -150,6 +150,7 @@ public record KvorumProperties(
     set(values.of("replicas", Integer.class, "1 to 7"), builder::replicas);
     set(values.text("bind"), builder::bind);
     set(values.duration("start-timeout"), builder::startTimeout);
+    set(values.of("hold-feature-level", Integer.class, "1 to 3"), builder::holdFeatureLevel);
     set(cluster, builder::cluster);
     set(requestTimeout, builder::requestTimeout);
     set(retention, builder::retention);

@@ -54,6 +54,7 @@ final class PropertyNames {
                   "bind",
                   "replicas",
                   "start-timeout",
+                  "hold-feature-level",
                   "cluster",
                   "tls.cert",
                   "tls.key",
