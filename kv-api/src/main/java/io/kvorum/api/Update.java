@@ -186,6 +186,7 @@ public final class Update {
    * @return the mutation to write, which is {@code current} itself if nothing changes; null if the
    *     condition does not hold
    * @throws InvalidArgumentException if the value is no number, or the sum overflows
+   * @hidden
    */
   public @Nullable Mutation applyTo(Mutation current) {
     Given.notNull(current, "current");

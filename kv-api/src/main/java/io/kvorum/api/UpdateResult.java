@@ -25,13 +25,21 @@ public final class UpdateResult {
     this.found = found;
   }
 
-  /** For implementations of the store: all conditions held. */
+  /**
+   * For implementations of the store: all conditions held.
+   *
+   * @hidden
+   */
   public static UpdateResult applied(@Nullable Commit commit, List<Long> numbers) {
     Given.notNull(numbers, "numbers");
     return new UpdateResult(commit, List.copyOf(numbers), -1, null);
   }
 
-  /** For implementations of the store: the condition of the update at this index did not hold. */
+  /**
+   * For implementations of the store: the condition of the update at this index did not hold.
+   *
+   * @hidden
+   */
   public static UpdateResult unmet(int index, byte @Nullable [] found) {
     if (index < 0) {
       throw new InvalidArgumentException("index is " + index + ", allowed are 0 and more");
