@@ -5,12 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +19,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,15 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Replicas of a released version and of this one in one group. The property {@code kvorum.released}
- * names a folder that has the jars of each release in a folder of its own.
- */
+/** Replicas of a {@link Release} and of this version in one cluster. */
 @Timeout(1200)
 @Tag("slow")
 final class RollingUpgradeTest {
-
-  private static final String RELEASED = System.getProperty("kvorum.released", "");
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final List<String> IDS = List.of("n1", "n2", "n3");
@@ -47,9 +49,10 @@ final class RollingUpgradeTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
 
-  private String release = "";
+  private Release release = new Release(Path.of(""));
+  private List<String> hold = List.of(); // the level that replicas of this version hold, if any
   private String group = "";
-  private final Map<String, ReplicaProcess> replicas = new TreeMap<>();
+  private final Map<String, ReplicaProcess> replicas = new ConcurrentSkipListMap<>();
   private final List<byte[]> written = new ArrayList<>();
 
   @BeforeEach
@@ -67,17 +70,19 @@ final class RollingUpgradeTest {
   }
 
   private void begin(String id, boolean older) {
-    List<String> own = List.of(id, group, folder.resolve(id).toString());
-    List<String> arguments = new ArrayList<>();
-    if (older) {
-      arguments.add(Path.of(RELEASED, release).toAbsolutePath().toString());
-      arguments.add(UpgradedReplica.class.getName());
-    }
-    arguments.addAll(own);
-    Class<?> main = older ? OlderRelease.class : UpgradedReplica.class;
-    List<String> jvm = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+    List<String> own = new ArrayList<>(List.of(id, group, folder.resolve(id).toString()));
+    own.addAll(older ? List.of() : hold);
+    String program = UpgradedReplica.class.getName();
+    String main = older ? OlderRelease.class.getName() : program;
+    List<String> arguments = older ? release.arguments(program, own) : own;
     replicas.put(
-        id, ReplicaProcess.start(new ReplicaSpec(id, folder, jvm, main.getName(), arguments)));
+        id, ReplicaProcess.start(new ReplicaSpec(id, folder, Release.JVM, main, arguments)));
+  }
+
+  private void startAll(String version) {
+    release = Release.of(version);
+    IDS.forEach(id -> begin(id, true));
+    replicas.values().forEach(ReplicaProcess::awaitReady);
   }
 
   private ReplicaProcess start(String id, boolean older) {
@@ -136,14 +141,29 @@ final class RollingUpgradeTest {
     return Integer.parseInt(replica(id).ask("LEVEL", PATIENCE));
   }
 
+  @Test
+  @Tag("nightly")
+  void aGroupOfThePreviousReleaseIsUpgradedAndCanStillGoBack() {
+    upgradeReplicaByReplica("0.3.0", 3);
+    start("n3", true);
+    lead("n3");
+    checkAll();
+  }
+
   @ParameterizedTest
+  @Tag("nightly")
   @CsvSource({"0.1.0, 1, format", "0.2.0, 2, too old for its group"})
-  void aGroupIsUpgradedReplicaByReplicaWhileItIsWrittenTo(String from, int level, String refusal) {
-    assumeFalse(RELEASED.isEmpty(), "-Dkvorum.released names no folder with released jars");
-    assertThat(Path.of(RELEASED, from)).isDirectoryContaining("glob:**kv-raft*.jar");
-    release = from;
-    IDS.forEach(id -> begin(id, true));
-    replicas.values().forEach(ReplicaProcess::awaitReady);
+  void aGroupOfALowerLevelIsUpgradedForGood(String from, int level, String refusal) {
+    upgradeReplicaByReplica(from, level);
+    assertThatThrownBy(() -> start("n3", true))
+        .as("there is no way back")
+        .isInstanceOf(ReplicaProcessException.class)
+        .hasMessageContaining(refusal);
+  }
+
+  /* Ends with n3 closed. */
+  private void upgradeReplicaByReplica(String from, int level) {
+    startAll(from);
     write("n1", LARGE);
     replica("n1").close();
     start("n1", false);
@@ -167,10 +187,164 @@ final class RollingUpgradeTest {
     assertThat(replica("n3").ask("COUNT", PATIENCE)).isEqualTo("true 9");
     checkAll();
     replica("n3").close();
-    assertThatThrownBy(() -> start("n3", true))
-        .as("there is no way back")
-        .isInstanceOf(ReplicaProcessException.class)
-        .hasMessageContaining(refusal);
+  }
+
+  @Test
+  void aClusterUnderLoadGoesBackHalfWayAndThenServesThePreviousTools() throws Exception {
+    startGroups("0.3.0", 3);
+    try (Load load = new Load()) {
+      goHalfWayAndBack(load, 3);
+      IDS.forEach(id -> load.replace(id, false));
+      load.check();
+    }
+    String at = group.replaceAll("n\\d=", "");
+    assertThat(release.run(folder, OlderClient.class.getName(), at)).contains("kv-raft-0.3.0");
+    String first = at.substring(0, at.indexOf(','));
+    assertThat(kv("status", "--at", first)).contains("feature_level: 3", "group.a: voters n1 n2");
+    String unused = kv("put", "z-kv", "by kv", "--sharded", "--at", at);
+    assertThat(kv("scan", "--prefix", "z-", "--sharded", "--at", at)).contains("z-client", "by kv");
+    Path backups = folder.resolve("backups");
+    String unusedToo = kv("backup", backups.toString(), "--sharded", "--at", first);
+    KvNode.Builder restored = KvNode.builder().dataDir(folder.resolve("restored"));
+    Commit unusedCommit = restored.requestTimeout(PATIENCE).restore(backups);
+    try (KvNode node = restored.start()) {
+      assertThat(node.groups().sharded().get("z-client".getBytes(UTF_8)))
+          .isEqualTo("old".getBytes(UTF_8));
+    }
+  }
+
+  private String kv(String... arguments) throws IOException, InterruptedException {
+    return release.run(folder, "io.kvorum.cli.Kv", arguments);
+  }
+
+  @Test
+  @Tag("nightly")
+  void noGroupRisesWhileANodeOfTheLowerLevelIsLeft() {
+    startGroups("0.2.0", 2);
+    try (Load load = new Load()) {
+      goHalfWayAndBack(load, 2);
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void aHeldClusterGoesBackAfterItsLastNodeWasUpgraded() {
+    startGroups("0.2.0", 2);
+    hold = List.of("2");
+    try (Load load = new Load()) {
+      IDS.forEach(id -> load.replace(id, false));
+      load.check();
+      IDS.forEach(id -> assertLevels(id, 2));
+      IDS.forEach(id -> load.replace(id, true));
+      load.check();
+    }
+  }
+
+  /* Group a lives on n1 and n2, group b on all nodes, and group c on n1 alone. */
+  private void startGroups(String version, int level) {
+    startAll(version);
+    List<String> members = List.of(group.split(",", -1));
+    Map.of("a", 2, "b", 3, "c", 1)
+        .forEach(
+            (name, size) -> {
+              String add = "add " + name + " " + String.join(",", members.subList(0, size));
+              IDS.subList(0, size).forEach(id -> groups(id, add));
+            });
+    String unused = groups("n1", "route");
+    await().atMost(PATIENCE).until(() -> level("n1") == level);
+  }
+
+  private void goHalfWayAndBack(Load load, int level) {
+    load.replace("n1", false);
+    load.replace("n2", false);
+    String unused = groups("n2", "add d " + group.split(",", -1)[1]);
+    await().atMost(PATIENCE).untilAsserted(() -> assertLevels("n2", level));
+    load.check();
+    List.of("n1", "n2").forEach(id -> assertLevels(id, level));
+    load.replace("n2", true);
+    load.replace("n1", true);
+    load.check();
+  }
+
+  private void assertLevels(String id, int level) {
+    assertThat(groups(id, "levels").split(" ", -1)).as(id).containsOnly("" + level);
+  }
+
+  private String groups(String id, String call) {
+    return replica(id).ask("GROUPS " + call, PATIENCE.multipliedBy(3));
+  }
+
+  /** Writes to all groups without a pause, through a node that is not being replaced. */
+  private final class Load implements AutoCloseable {
+
+    private final Lock turn = new ReentrantLock(true);
+    private final AtomicInteger acknowledged = new AtomicInteger();
+    private volatile String at = "n3";
+    private volatile boolean isOver;
+    private final CompletableFuture<Void> writer =
+        CompletableFuture.runAsync(this::write, task -> new Thread(task, "load").start());
+
+    /* No write may fail: each one outlasts the replacement of a node. */
+    private void write() {
+      while (!isOver) {
+        inTurn(
+            () -> {
+              String unused = groups(at, "put " + acknowledged.get());
+              acknowledged.incrementAndGet();
+            });
+      }
+    }
+
+    private void inTurn(Runnable step) {
+      turn.lock();
+      try {
+        step.run();
+      } finally {
+        turn.unlock();
+      }
+    }
+
+    private void awaitWrites() {
+      int before = acknowledged.get();
+      await().atMost(PATIENCE).until(() -> writer.isDone() || acknowledged.get() > before + 5);
+      if (writer.isDone()) {
+        writer.join();
+      }
+    }
+
+    void replace(String id, boolean older) {
+      inTurn(() -> at = id.equals("n3") ? "n1" : "n3");
+      replica(id).close();
+      start(id, older);
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(groups(id, "ready")).isEqualTo("true"));
+      inTurn(() -> at = id);
+      awaitWrites();
+    }
+
+    /** Each node reads all acknowledged writes, and the first group has equal replicas. */
+    void check() {
+      inTurn(
+          () -> {
+            Set<String> expected = new TreeSet<>();
+            for (int i = 0; i < acknowledged.get(); i++) {
+              expected.addAll(List.of("first" + i, "a" + i, "z" + i));
+            }
+            for (String id : IDS) {
+              assertThat(new TreeSet<>(List.of(groups(id, "keys").split(" ", -1))))
+                  .as(id)
+                  .isEqualTo(expected);
+            }
+            checkAll();
+          });
+    }
+
+    @Override
+    public void close() {
+      isOver = true;
+      writer.join();
+    }
   }
 
   private long lock(String id, String call) {
@@ -191,10 +365,7 @@ final class RollingUpgradeTest {
 
   @Test
   void aLockHasOneHolderAndRisingTokensThroughAnUpgrade() {
-    assumeFalse(RELEASED.isEmpty(), "-Dkvorum.released names no folder with released jars");
-    release = "0.2.0";
-    IDS.forEach(id -> begin(id, true));
-    replicas.values().forEach(ReplicaProcess::awaitReady);
+    startAll("0.2.0");
     await().atMost(PATIENCE).until(() -> level("n2") == 2);
     long unused = lock("n2", "claim");
     long token = await().atMost(PATIENCE).until(() -> lock("n2", "look"), held -> held > 0);

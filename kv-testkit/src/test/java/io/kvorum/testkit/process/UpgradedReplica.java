@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * A replica with short checkpoints: {@code id group dir}. It runs on the released versions too; 0.1
- * does not know LEVEL and LOCK.
+ * A replica with short checkpoints: {@code id group dir [held level]}. It runs on the released
+ * versions too; 0.1 does not know LEVEL, LOCK and GROUPS.
  */
 public final class UpgradedReplica {
 
@@ -27,12 +27,16 @@ public final class UpgradedReplica {
             .group(arguments[1])
             .dataDir(Path.of(arguments[2]))
             .checkpointBytes(1 << 20);
+    if (arguments.length > 3) {
+      builder.holdFeatureLevel(Integer.parseInt(arguments[3]));
+    }
     Map<String, ReplicaConversation.Question> more =
         Map.of(
             "CHECKPOINT", (node, nothing) -> "" + node.checkpoint(PATIENCE).index(),
             "FIRST-INDEX", (node, nothing) -> "" + node.logBacklog().firstIndex(),
             "LEVEL", (node, nothing) -> "" + node.featureLevel(),
             "LOCK", (node, call) -> LockCalls.answer(node, call),
+            "GROUPS", (node, call) -> GroupsCalls.answer(node, call),
             "COUNT", (node, nothing) -> Counting.count(node.kv().withTimeout(PATIENCE)));
     System.exit(ReplicaConversation.run(builder::start, more));
   }
