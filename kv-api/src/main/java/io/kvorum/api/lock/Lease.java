@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * #close} frees all that the lease holds. So does the log if the process dies, stops or is cut off
  * for longer than the time to live. The log counts that time, so no clock of a single host decides.
  * After an election every lease gets ten more seconds, or its time to live if that is shorter.
- * After an outage of 15 minutes or more, it also keeps the time that it had left.
+ * After a long outage, 15 minutes by default, it may also keep the time that it had left.
  *
  * <p>A lock costs one small key, which is gone when nobody holds it. So a lock for each order or
  * customer is a normal use. The keys begin with {@code kvorum.lock/}; leave them alone.
