@@ -63,15 +63,15 @@ AskLeader(r, leader) ==
        /\ log[leader][n].term = term[leader] /\ First(log[leader], n) \in committed
        /\ \A m \in (n + 1)..Len(log[leader]) : First(log[leader], m) \notin committed
        /\ step' = [step EXCEPT ![r] = n]
-  /\ UNCHANGED vars
+  /\ term' = [term EXCEPT ![r] = Max({@, term[leader]})]
+  /\ voted' = [voted EXCEPT ![r] = Max({@, term[leader]})]
+  /\ UNCHANGED <<log, votes, leads, acked, committed>>
 
-(* It holds that, and votes in later terms. *)
+(* Its log reaches so far, in the term of that leader or a later one. It votes in later terms. *)
 HoldAll(r) ==
-  /\ step[r] \in 1..MaxLog /\ Len(log[r]) >= step[r]
-  /\ \E entries \in committed : IsPrefix(First(log[r], step[r]), entries)
-  /\ voted' = [voted EXCEPT ![r] = Max({@, term[r]})]
+  /\ step[r] \in 1..MaxLog /\ Len(log[r]) >= step[r] /\ Newest(r).term >= voted[r]
   /\ step' = [step EXCEPT ![r] = VotesAgain]
-  /\ UNCHANGED <<term, log, votes, leads, acked, committed>>
+  /\ UNCHANGED vars
 
 MayVote(r) == step[r] \in {Votes, VotesAgain} \/ (Wrong = "votes at once" /\ step[r] # Asks)
 

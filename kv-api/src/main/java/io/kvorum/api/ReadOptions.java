@@ -40,11 +40,11 @@ public sealed interface ReadOptions {
    * lease lasts. The lease comes from a majority of the replicas: each promises to support no other
    * leader for a part of its election timeout.
    *
-   * <p>This read makes three assumptions that {@link #linearizable()} does not need. The monotonic
-   * clocks of two hosts differ in rate by less than a quarter. No replica stops and starts again
-   * within one election timeout. No candidate pauses for a whole election timeout between the
-   * promised support and its election. If one of them fails, a read may miss writes that a new
-   * leader has just acknowledged.
+   * <p>This read makes assumptions that {@link #linearizable()} does not need. The monotonic clocks
+   * of two hosts differ in rate by less than a quarter, and go on while a process is paused. No
+   * replica is restarted with a shorter election timeout before the longer one has passed. All
+   * replicas run 0.4 or later. If one of these fails, a read may miss writes that a new leader has
+   * just acknowledged.
    */
   static ReadOptions lease() {
     return Lease.INSTANCE;

@@ -25,6 +25,7 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.tls.Tls;
 import io.kvorum.raft.internal.tls.Transport;
+import io.kvorum.raft.internal.tls.Wiretap;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.MemoryBudget;
@@ -42,7 +43,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Collects and checks the description of a replica. */
-final class NodeBuilder implements KvNode.Builder, MovableClock {
+final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target {
 
   static final String DEFAULT_ID = "n1";
   private static final String DEFAULT_CLUSTER = "kvorum";
@@ -337,6 +338,11 @@ final class NodeBuilder implements KvNode.Builder, MovableClock {
   @Override
   public void moveClockBy(SkippedTime time) {
     skipped = time;
+  }
+
+  @Override
+  public void tap(Wiretap wiretap) {
+    transport = transport.through(wiretap);
   }
 
   /** For tests: tells what is left on the disk. */

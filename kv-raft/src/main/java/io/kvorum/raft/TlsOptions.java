@@ -157,6 +157,6 @@ public final class TlsOptions {
    * @hidden
    */
   public Transport transport() {
-    return new Transport(tls, isOptional, rule);
+    return new Transport(tls, isOptional, rule, null);
   }
 }

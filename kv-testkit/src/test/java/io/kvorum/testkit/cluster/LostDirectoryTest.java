@@ -11,7 +11,6 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.testkit.LocalCluster;
-import io.kvorum.testkit.StableLeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,15 +78,10 @@ class LostDirectoryTest {
     }
   }
 
-  /** A replica that starts waits one election timeout for the peer that knows its later start. */
-  private LocalCluster startPatiently() {
-    return LocalCluster.start(folder, 3, StableLeader::manyGroups);
-  }
-
   @Test
   void anOlderCopyOfADirectoryDoesNotVoteWhenSomebodyKnowsBetter() throws IOException {
     Path copy = folder.resolve("copy");
-    try (LocalCluster cluster = startPatiently()) {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
       cluster.awaitKv().put(key(0), key(0));
       cluster.awaitConverged();
       cluster.stop("n2");
@@ -111,7 +105,7 @@ class LostDirectoryTest {
   void aFurtherGroupOfAnOlderCopyDoesNotVoteWhenOnlyTheFirstIsKnownBetter() throws IOException {
     Duration patience = Duration.ofSeconds(30);
     Path copy = folder.resolve("copy");
-    try (LocalCluster cluster = startPatiently()) {
+    try (LocalCluster cluster = LocalCluster.start(folder, 3)) {
       cluster.awaitKv().put(key(0), key(0));
       cluster.running().forEach(node -> node.groups().add("a", cluster.group()));
       await()

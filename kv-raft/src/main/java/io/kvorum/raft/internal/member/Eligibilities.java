@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.member;
 
 import io.kvorum.raft.internal.tls.RateLimitedLog;
+import java.io.IOException;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,9 +17,8 @@ import org.slf4j.LoggerFactory;
 /** How far a replica may take part in each of its groups. Any thread. */
 public final class Eligibilities {
 
-  private static final VotingEligibility NONE = new VotingEligibility();
-
   private final Map<ByteString, Group> groups = new ConcurrentHashMap<>();
+  private final Map<ByteString, VoteGate> gates = new ConcurrentHashMap<>();
   private final RateLimitedLog warnings =
       new RateLimitedLog(LoggerFactory.getLogger(Eligibilities.class));
 
@@ -38,8 +38,14 @@ public final class Eligibilities {
     return eligibility;
   }
 
+  /** Lets the messages of a group pass this gate. Until then none passes. */
+  public void open(RaftGroupId group, VoteGate gate) {
+    gates.put(group.toByteString(), gate);
+  }
+
   /** Hears nobody of this group any more. */
   public void end(RaftGroupId group) {
+    gates.remove(group.toByteString());
     groups.remove(group.toByteString());
   }
 
@@ -48,19 +54,25 @@ public final class Eligibilities {
     return groups.values().stream().map(Group::eligibility).allMatch(VotingEligibility::isComplete);
   }
 
-  /**
-   * For the group of a message; one that allows nothing if that group is not here, or the sender
-   * has another history.
-   */
-  VotingEligibility of(RaftRpcRequestProto request) {
+  /** For a message that this replica sends. */
+  VoteGate gate(ByteString group) throws IOException {
+    VoteGate gate = gates.get(group);
+    if (gate == null) {
+      throw new IOException("this replica is starting or closing");
+    }
+    return gate;
+  }
+
+  /** For a message that comes; null if its group is not here, or the sender has another history. */
+  @Nullable VoteGate gateFor(RaftRpcRequestProto request) {
     Group group = groups.get(request.getRaftGroupId().getId());
     if (group == null) {
-      return NONE;
+      return null;
     }
     UUID own = group.history().get();
     UUID senders = SenderFields.history(request);
     if (own == null || senders == null || own.equals(senders)) {
-      return group.eligibility();
+      return gates.get(request.getRaftGroupId().getId());
     }
     warnings.say(
         "messages of replica "
@@ -69,7 +81,7 @@ public final class Eligibilities {
             + senders
             + ", this replica has "
             + own);
-    return NONE;
+    return null;
   }
 
   /** The header of a request that this replica sends, with the id of its history. */

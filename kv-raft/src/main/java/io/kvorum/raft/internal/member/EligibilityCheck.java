@@ -4,15 +4,21 @@ package io.kvorum.raft.internal.member;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.clock.GroupClock;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedSet;
@@ -21,18 +27,21 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that greets the other members after a start, and takes this replica through the steps
- * of its {@link VotingEligibility}. It ends when each of them has answered.
+ * Greets the other members after a start, and takes this replica through the steps of its {@link
+ * VotingEligibility}. Its thread ends when the replica is admitted and each member has answered.
+ * Other peers are greeted when they first matter.
  */
 public final class EligibilityCheck implements AutoCloseable {
 
@@ -44,11 +53,11 @@ public final class EligibilityCheck implements AutoCloseable {
      * Returns the position of the entry.
      *
      * @param goOn false once the replica is closing; it ends the wait with a KvException
-     * @param holdsAll told the term, perhaps more than once, when a replica that was no member
-     *     holds all that the group had committed without it
+     * @param committedBefore told a leader that does not count this replica, and the last index
+     *     that it has committed
      * @throws KvException if it was not committed; it may be tried again
      */
-    LogPosition pass(BooleanSupplier goOn, LongConsumer holdsAll);
+    LogPosition pass(BooleanSupplier goOn, ObjLongConsumer<String> committedBefore);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(EligibilityCheck.class);
@@ -71,13 +80,25 @@ public final class EligibilityCheck implements AutoCloseable {
   private final GroupClock clock;
   private final Consumer<Throwable> failed;
   private final long patienceNanos;
-  private final Worker worker;
+  private final BooleanSupplier leads;
+  private final Set<String> beingGreeted = ConcurrentHashMap.newKeySet(); // beside the rounds
+  private final Set<EligibilityCheck> furtherGroups = ConcurrentHashMap.newKeySet();
+
+  // guarded by this
+  private @Nullable Worker rounds; // while they go on
+  private @Nullable Worker learner; // passes the barrier
+  private boolean isClosed;
+
+  /* Set by any thread that has heard of a later start; the rounds act on it. */
+  private volatile boolean isOutdated;
+
+  /* Of the node's first group, while this replica goes by what its folder says. */
+  private volatile @Nullable EligibilityCheck ofNode;
 
   /* Whether the directory has turned out to be an older copy, in this start or the one before. */
   private volatile boolean hasForgotten;
 
-  // Of the thread.
-  private @Nullable EligibilityCheck ofNode; // while this replica goes by what its folder says
+  // Of the rounds.
   private final Map<String, Standing> met = new TreeMap<>();
   private boolean told;
   private long majoritySince; // of a first start; 0: there was none yet
@@ -88,6 +109,7 @@ public final class EligibilityCheck implements AutoCloseable {
    *     them
    * @param joins whether it was started to join a group that exists, and so never begins one
    * @param peers asks another member, by its name, or by its address if the settings do not name it
+   * @param leads whether this replica leads now
    * @param failed told when the replica must stop
    * @param patience how long a replica that cannot be reached is waited for: the longest time that
    *     an election may take
@@ -103,6 +125,7 @@ public final class EligibilityCheck implements AutoCloseable {
       BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
       Barrier barrier,
       GroupClock clock,
+      BooleanSupplier leads,
       Consumer<Throwable> failed,
       Duration patience) {
     this.self = self;
@@ -117,16 +140,25 @@ public final class EligibilityCheck implements AutoCloseable {
     this.clock = clock;
     this.failed = failed;
     this.patienceNanos = patience.toNanos();
-    this.worker = new Worker("kvorum-" + self + "-admission", this::run);
+    this.leads = leads;
   }
 
   /** A further group forgets what its folder says if the first group of its node does. */
   void dependOn(EligibilityCheck first) {
-    ofNode = memory.remembers() ? first : null;
+    if (claimsMemory()) {
+      ofNode = first;
+      first.furtherGroups.add(this);
+    }
+  }
+
+  /* Whether the replica would vote on the word of its directory. */
+  private boolean claimsMemory() {
+    return memory.remembers() || memory.joinsBehind().isPresent();
   }
 
   /** Begins; once. A group of one is admitted on return. */
   public void start() {
+    eligibility.greetBy(this::greetNow);
     if (others.names().isEmpty()) {
       // Nobody could have heard a promise, and there is nobody to ask.
       if (!memory.remembers()) {
@@ -134,60 +166,98 @@ public final class EligibilityCheck implements AutoCloseable {
       }
       eligibility.admit(memory.votesAbove());
     } else {
-      eligibility.asks(others.names());
-      worker.start();
+      beginRounds();
     }
   }
 
-  private void run() {
-    try {
-      long begin = Ticker.SYSTEM.nanos();
-      while (!worker.isStopping()) {
-        boolean waited = Ticker.SYSTEM.nanos() - begin >= patienceNanos;
-        Map<String, String> silent = greet();
-        long since = Ticker.SYSTEM.nanos() - begin;
-        if (silent.containsValue(CompletionCause.NO_ANSWER)) {
-          others.waitLonger();
-        }
-        if (met.values().stream().anyMatch(Standing::outdatesAsker)
-            || (ofNode != null && ofNode.hasForgotten)) {
-          startAnew();
-        } else if (eligibility.isComplete()) {
-          if (silent.isEmpty()) {
-            return;
-          }
-        } else if (memory.remembers()) {
-          // One that cannot be reached is not waited for as long as one that is slow to answer: the
-          // vote of this replica may be needed.
-          boolean slow = silent.containsValue(CompletionCause.NO_ANSWER);
-          if (silent.isEmpty() || since >= (slow ? patienceNanos : patienceNanos / 4)) {
-            eligibility.admit(memory.votesAbove());
-            continue;
-          }
-        } else if (!admitted(waited)) {
-          tell(begin, silent);
-        }
-        worker.rest(
-            eligibility.isComplete() ? LONG_PAUSE_MILLIS : PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+  private synchronized void beginRounds() {
+    if (rounds == null && !isClosed) {
+      rounds = work("admission", this::rounds);
+    }
+  }
+
+  private Worker work(String name, Consumer<Worker> loop) {
+    AtomicReference<Worker> own = new AtomicReference<>();
+    Worker worker =
+        new Worker(
+            "kvorum-" + self + "-" + name,
+            () -> {
+              Worker running = Objects.requireNonNull(own.get());
+              try {
+                loop.accept(running);
+              } catch (RuntimeException | Error e) {
+                if (!running.isStopping()) {
+                  failed.accept(e);
+                }
+              }
+            });
+    own.set(worker);
+    worker.start();
+    return worker;
+  }
+
+  private void rounds(Worker worker) {
+    long begin = Ticker.SYSTEM.nanos();
+    while (!worker.isStopping()) {
+      boolean waited = Ticker.SYSTEM.nanos() - begin >= patienceNanos;
+      Map<String, String> silent = isOutdated ? Map.of() : greet();
+      long since = Ticker.SYSTEM.nanos() - begin;
+      if (silent.containsValue(CompletionCause.NO_ANSWER)) {
+        others.waitLonger();
       }
-    } catch (RuntimeException | Error e) {
-      if (!worker.isStopping()) {
-        failed.accept(e);
+      EligibilityCheck first = ofNode;
+      if (isOutdated || (first != null && first.hasForgotten)) {
+        startAnew();
+        begin = Ticker.SYSTEM.nanos();
+      } else if (eligibility.hears()) {
+        if (silent.isEmpty() && endRounds()) {
+          return;
+        }
+      } else if (claimsMemory()) {
+        // One that cannot be reached is not waited for as long as one that is slow to answer: the
+        // vote of this replica may be needed.
+        boolean slow = silent.containsValue(CompletionCause.NO_ANSWER);
+        if (silent.isEmpty() || since >= (slow ? patienceNanos : patienceNanos / 4)) {
+          goOn();
+          continue;
+        }
+      } else if (!findFloor(waited)) {
+        tell(begin, silent);
       }
+      worker.rest(eligibility.hears() ? LONG_PAUSE_MILLIS : PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private synchronized boolean endRounds() {
+    if (!isOutdated) {
+      rounds = null;
+    }
+    return rounds == null;
+  }
+
+  /* Goes on where the last start has ended. */
+  private void goOn() {
+    Optional<LogPosition> behind = memory.joinsBehind();
+    if (behind.isPresent()) {
+      eligibility.follows(others.names());
+      eligibility.learnUpTo(behind.get());
+      beginToLearn();
+    } else {
+      eligibility.admit(memory.votesAbove());
     }
   }
 
   /* Returns those that did not answer, with the reasons. */
   private Map<String, String> greet() {
-    PeerRequest greeting = greeting();
+    PeerRequest.Greeting greeting = greeting(members());
     Map<String, String> silent = new ConcurrentHashMap<>();
     Map<String, Standing> answers = new ConcurrentHashMap<>();
     CompletableFuture<?>[] asked =
         others.names().stream()
-            .filter(peer -> !(eligibility.isComplete() && met.containsKey(peer)))
+            .filter(peer -> !(eligibility.hears() && eligibility.hasAnswered(peer)))
             .map(
                 peer ->
-                    ask(peer, greeting)
+                    greet(peer, peer, greeting)
                         .handle(
                             (standing, error) ->
                                 error == null
@@ -196,50 +266,75 @@ public final class EligibilityCheck implements AutoCloseable {
             .toArray(CompletableFuture<?>[]::new);
     CompletableFuture.allOf(asked).join();
     clock.compare(); // a replica that leads must know the time, and it may lead from now on
-    if (!eligibility.isComplete()) {
-      met.clear();
-    }
+    met.clear();
     met.putAll(answers);
-    answers.forEach(
-        (peer, standing) -> {
-          if (!standing.outdatesAsker()) {
-            eligibility.hasAnswered(peer);
-          }
-        });
     return silent;
   }
 
-  private PeerRequest greeting() {
+  private SortedSet<String> members() {
     SortedSet<String> members = new TreeSet<>(others.names());
     members.add(self);
+    return members;
+  }
+
+  /* For a peer that speaks to this replica, or whose vote it needs. Any thread. */
+  private void greetNow(String peer, Stream<String> addresses) {
+    if (!eligibility.hears() || peer.isEmpty() || !beingGreeted.add(peer)) {
+      return;
+    }
+    // The two share a group, even if this replica's log has none of its other members.
+    PeerRequest.Greeting greeting = greeting(new TreeSet<>(Set.of(peer)));
+    Optional<String> address = addresses.findFirst();
+    var unused =
+        greet(peer, peer, greeting)
+            .exceptionallyCompose(
+                error ->
+                    address
+                        .map(where -> greet(peer, where, greeting))
+                        .orElseGet(() -> CompletableFuture.failedFuture(error)))
+            .whenComplete((standing, error) -> beingGreeted.remove(peer));
+  }
+
+  private synchronized PeerRequest.Greeting greeting(SortedSet<String> members) {
     return new PeerRequest.Greeting(
-        self, memory.start().toString(), memory.remembers(), members, address);
+        self,
+        memory.start().toString(),
+        claimsMemory(),
+        members,
+        address,
+        memory.earlierStarts().stream().map(Incarnation::toString).toList());
   }
 
   /* For a further group, which must know it before it trusts this peer's answer. Any thread. */
-  private CompletableFuture<Boolean> isOutdatedFor(String peer) {
-    if (eligibility.hasAsked(peer)) {
+  private CompletableFuture<Boolean> isOutdatedFor(String peer, String where) {
+    if (hasForgotten || eligibility.hasAnswered(peer)) {
       return CompletableFuture.completedFuture(hasForgotten);
     }
     return others
-        .ask(peer, greeting())
+        .ask(where, greeting(new TreeSet<>(Set.of(peer))))
         .thenApply(
             answer ->
                 hasForgotten
                     || (answer instanceof PeerAnswer.Acquainted known && known.outdatesAsker()));
   }
 
-  private CompletableFuture<Standing> ask(String peer, PeerRequest greeting) {
+  /**
+   * Greets a peer, and takes note of its answer.
+   *
+   * @param where its name, or its address
+   */
+  private CompletableFuture<Standing> greet(
+      String peer, String where, PeerRequest.Greeting greeting) {
     long now = Ticker.SYSTEM.nanos();
     EligibilityCheck first = ofNode;
     return Ticker.SYSTEM.orTimeout(
         others
-            .ask(peer, greeting)
+            .ask(where, greeting)
             .thenCompose(
                 answer ->
                     answer instanceof PeerAnswer.Refused refused
                             && refused.refusal() == Refusal.INVALID
-                        ? others.ask(peer, new PeerRequest.TermProbe(self)) // one of version 0.1
+                        ? others.ask(where, new PeerRequest.TermProbe(self)) // one of version 0.1
                         : CompletableFuture.completedFuture(answer))
             .thenApply(answer -> standing(peer, answer, now))
             .thenCompose(
@@ -247,11 +342,28 @@ public final class EligibilityCheck implements AutoCloseable {
                     first == null
                         ? CompletableFuture.completedFuture(standing)
                         : first
-                            .isOutdatedFor(peer)
-                            .thenApply(
-                                outdated -> outdated ? standing.outdatingAsker() : standing)),
+                            .isOutdatedFor(peer, where)
+                            .thenApply(outdated -> outdated ? standing.outdatingAsker() : standing))
+            .thenApply(standing -> note(peer, greeting, standing))
+            .copy(), // a late answer is noted too
         others.answerMillis(),
         TimeUnit.MILLISECONDS);
+  }
+
+  private synchronized Standing note(String peer, PeerRequest.Greeting greeting, Standing answer) {
+    if (greeting.start().equals(memory.start().toString())) {
+      if (answer.outdatesAsker()) {
+        outdate();
+      } else {
+        eligibility.answeredBy(peer);
+      }
+    }
+    return answer;
+  }
+
+  private synchronized void outdate() {
+    isOutdated = true;
+    beginRounds();
   }
 
   private Standing standing(String peer, PeerAnswer answer, long askedNanos) {
@@ -272,16 +384,22 @@ public final class EligibilityCheck implements AutoCloseable {
 
   /* Another replica has seen a later start of this one, so this directory is an older copy. */
   private void startAnew() {
-    boolean tookPart = eligibility.isComplete();
-    hasForgotten = true;
-    ofNode = null;
-    memory.forget();
-    met.clear();
+    synchronized (this) {
+      if (learner != null) {
+        learner.stop();
+      }
+      eligibility.ask();
+      hasForgotten = true;
+      leaveNode();
+      memory.forget();
+      isOutdated = false;
+    }
+    furtherGroups.forEach(EligibilityCheck::followNode);
     LOG.warn(
         "{}: the data directory is an older copy of this replica's; it votes again when it holds"
             + " what the group has committed meanwhile",
         self);
-    if (tookPart) {
+    if (leads.getAsBoolean()) { // peers that did not know better have elected it
       throw new StoreFailedException(
           "the data directory of replica "
               + self
@@ -291,12 +409,27 @@ public final class EligibilityCheck implements AutoCloseable {
     }
   }
 
-  /* Whether it is admitted now; false when too few have answered. */
-  private boolean admitted(boolean waited) {
+  private synchronized void followNode() {
+    if (ofNode != null && !others.names().isEmpty()) {
+      outdate();
+    }
+  }
+
+  private void leaveNode() {
+    EligibilityCheck first = ofNode;
+    if (first != null) {
+      first.furtherGroups.remove(this);
+      ofNode = null;
+    }
+  }
+
+  /* Whether it is admitted or learns now; false when too few have answered. */
+  private boolean findFloor(boolean waited) {
     Answers answers = new Answers(others.names().size() + 1, met.values());
     Map<String, Incarnation> newcomers = incarnations.newcomers();
     if (met.values().stream().anyMatch(Standing::beganWithAsker)) {
-      return remember(0);
+      remember(0);
+      return true;
     } else if (answers.showAFirstStart()) {
       if (joins) {
         return false; // the members that remember are away
@@ -326,7 +459,11 @@ public final class EligibilityCheck implements AutoCloseable {
     }
     eligibility.follows(others.names());
     OptionalLong floor = answers.floor();
-    return floor.isPresent() && caughtUp(floor.getAsLong(), answers.mayVoteWhileLearning());
+    if (floor.isPresent()) {
+      eligibility.learn(floor.getAsLong(), answers.mayVoteWhileLearning());
+      beginToLearn();
+    }
+    return floor.isPresent();
   }
 
   private Set<String> remembering() {
@@ -336,16 +473,28 @@ public final class EligibilityCheck implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  private boolean caughtUp(long floor, boolean votes) {
-    eligibility.learn(floor, votes);
+  private synchronized void beginToLearn() {
+    if (!isClosed) {
+      learner = work("learns", this::learn);
+    }
+  }
+
+  private void learn(Worker worker) {
     LOG.info("{}: the data directory is new, the group is not: catching up before voting", self);
     while (!worker.isStopping()) {
       try {
         LogPosition passed =
             barrier.pass(
-                () -> !worker.isStopping(), term -> eligibility.learn(Math.max(floor, term), true));
-        LOG.info("{}: caught up, and votes again", self);
-        return remember(Math.max(floor, passed.term()));
+                () -> !worker.isStopping(), (leader, index) -> joinBehind(worker, leader, index));
+        synchronized (this) {
+          if (!worker.isStopping()) {
+            LOG.info("{}: caught up, and votes again", self);
+            remember(Math.max(eligibility.floor(), passed.term()));
+          }
+        }
+        return;
+      } catch (StoreFailedException e) {
+        throw e;
       } catch (KvException e) {
         LOG.debug("{}: not caught up yet", self, e);
         // While it waits for its turn, another learner may become a member, and the leader.
@@ -355,13 +504,30 @@ public final class EligibilityCheck implements AutoCloseable {
         worker.rest(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
       }
     }
-    return false;
   }
 
-  private boolean remember(long votesAbove) {
+  /* Durably, because the group may need its vote after a restart, before it has passed the barrier. */
+  private void joinBehind(Worker worker, String leader, long index) {
+    PeerAnswer answer =
+        Waiting.until(
+            Deadline.after(Duration.ofMillis(others.answerMillis())),
+            others.ask(leader, greeting(members())),
+            UnavailableException::new);
+    if (!(answer instanceof PeerAnswer.Acquainted known)) {
+      throw new UnavailableException(leader + " does not tell its term: " + answer, null);
+    }
+    LogPosition committed = new LogPosition(Math.max(eligibility.floor(), known.term()), index);
+    synchronized (this) {
+      if (!worker.isStopping()) {
+        memory.joinBehind(committed);
+        eligibility.learnUpTo(committed);
+      }
+    }
+  }
+
+  private void remember(long votesAbove) {
     memory.remember(votesAbove);
     eligibility.admit(votesAbove);
-    return true;
   }
 
   private void tell(long begin, Map<String, String> silent) {
@@ -386,9 +552,16 @@ public final class EligibilityCheck implements AutoCloseable {
     }
   }
 
-  /** Ends the thread, and waits until it has. */
+  /** Ends the threads, and waits until they have. */
   @Override
   public void close() {
-    worker.close();
+    List<Worker> workers;
+    synchronized (this) {
+      isClosed = true;
+      leaveNode();
+      workers = Stream.of(rounds, learner).filter(Objects::nonNull).toList();
+    }
+    workers.forEach(Worker::stop);
+    workers.forEach(Worker::close);
   }
 }

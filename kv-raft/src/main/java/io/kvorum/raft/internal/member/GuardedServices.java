@@ -34,14 +34,7 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Ratis's server sends to other replicas, without the requests for votes that {@link
- * VotingEligibility} does not allow: a replica that has forgotten what it promised must not lead,
- * either.
- *
- * <p>Ratis 3.3.0 does not count the vote of a replica whose log is empty when its own is not. In a
- * group of two that would leave the survivor without a leader for good when the other one has lost
- * its directory. {@link VotingEligibility} decides whose vote counts, so the answers do not say how
- * long the log is, as in older versions.
+ * What Ratis's server sends to other replicas. Its requests for votes pass the {@link VoteGate}.
  */
 public final class GuardedServices implements GrpcServices {
 
@@ -82,33 +75,28 @@ public final class GuardedServices implements GrpcServices {
     return eligibilities.stamp(header);
   }
 
+  /** To be called before this replica sends the first message as the leader of a group. */
+  public void lead(RaftGroupId group) throws IOException {
+    eligibilities.gate(group.toByteString()).lead();
+  }
+
   private synchronized @Nullable String addressOf(RaftPeerId replica) {
     return reached.get(replica);
   }
 
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-    VotingEligibility eligibility = eligibilities.of(request.getServerRequest());
-    long term = request.getCandidateTerm();
-    if (request.getPreVote() ? !eligibility.mayEncourage(term) : !eligibility.mayVote(term)) {
-      throw new IOException("this replica may not stand for election before it is admitted");
-    }
-    if (request.getPreVote() && eligibility.standsBack()) {
-      throw new IOException("this replica is unfit to lead, and lets the others stand first");
-    }
-    String peer = request.getServerRequest().getReplyId().toStringUtf8();
-    if (!eligibility.hasAsked(peer)) {
-      throw new IOException("replica " + peer + " has not said yet that it knows this one");
-    }
+    VoteGate gate = eligibilities.gate(request.getServerRequest().getRaftGroupId().getId());
     RaftRpcRequestProto.Builder header = stamp(request.getServerRequest());
     String own = addressOf(RaftPeerId.valueOf(header.getRequestorId()));
     if (own != null) {
       header.mergeUnknownFields(SenderFields.ofAddress(own));
     }
     RequestVoteReplyProto reply =
-        services.requestVote(request.toBuilder().setServerRequest(header).build());
+        gate.ask(request.toBuilder().setServerRequest(header).build(), services::requestVote);
+    // Ratis would not count the vote of an empty log. VotingEligibility decides whose vote counts.
     return reply.toBuilder()
-        .setShouldShutdown(reply.getShouldShutdown() && !eligibility.outlivesRemoval())
+        .setShouldShutdown(reply.getShouldShutdown() && !gate.eligibility().outlivesRemoval())
         .clearLastEntry()
         .build();
   }

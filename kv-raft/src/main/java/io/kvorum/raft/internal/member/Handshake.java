@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Tells other replicas how this one stands to its group. Any thread. */
 public final class Handshake {
@@ -29,7 +30,7 @@ public final class Handshake {
   private final Set<String> welcome = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param raftTerm tells the term of this replica's Raft server
+   * @param raftTerm tells the durable term of this replica's Raft server
    * @param members tells the address of each member by name, as far as this replica knows
    * @param moved told the address of a replica that was reached at another one before
    */
@@ -77,12 +78,17 @@ public final class Handshake {
         incarnations.meet(
             greeting.asker(),
             start,
+            greeting.earlier().stream().map(Incarnation::parse).toList(),
             greeting.remembers(),
             greeting.address(),
             addresses.getOrDefault(greeting.asker(), learners.get().get(greeting.asker())));
     String elsewhere = incarnations.moved().get(greeting.asker());
     if (elsewhere != null) {
       moved.accept(greeting.asker(), elsewhere);
+    }
+    if (eligibility.hears() && !outdated) { // a newcomer is greeted before its vote matters
+      boolean unused =
+          eligibility.isAnsweredBy(greeting.asker(), () -> Stream.of(greeting.address()));
     }
     boolean together = !greeting.remembers() && memory.beganWith().contains(start);
     return new PeerAnswer.Acquainted(
@@ -125,16 +131,20 @@ public final class Handshake {
    *
    * @param promiseMillis how long it will support no other leader
    */
-  public PeerAnswer term(long promiseMillis) {
-    return eligibility.hears()
+  public PeerAnswer term(String asker, long promiseMillis) {
+    return tellsTermTo(asker)
         ? new PeerAnswer.Term(term(), promiseMillis)
         : new PeerAnswer.Refused(
             Refusal.NOT_LEADER, "this replica does not know yet what it has promised");
   }
 
-  /** The term that it would answer; empty if it would refuse. */
-  public OptionalLong knownTerm() {
-    return eligibility.hears() ? OptionalLong.of(term()) : OptionalLong.empty();
+  /** The term that it would answer to this leader; empty if it would refuse. */
+  public OptionalLong knownTerm(String leader) {
+    return tellsTermTo(leader) ? OptionalLong.of(term()) : OptionalLong.empty();
+  }
+
+  private boolean tellsTermTo(String peer) {
+    return eligibility.hears() && eligibility.isAnsweredBy(peer, Stream::empty);
   }
 
   private long term() {

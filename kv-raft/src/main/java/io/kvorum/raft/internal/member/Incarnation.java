@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.member;
 
+import java.util.List;
+import java.util.stream.Stream;
+
 /**
  * One start of a replica on its data directory.
  *
@@ -11,12 +14,19 @@ package io.kvorum.raft.internal.member;
  */
 public record Incarnation(long made, long number, long mark) {
 
-  /** Whether this start came after the state of the directory that the other one began with. */
-  boolean outdates(Incarnation claimed) {
+  /**
+   * Whether the directory of the claimed start lacks this one, and so is an older copy.
+   *
+   * @param earlier starts that this directory has had before; a copy that is started again and
+   *     again would otherwise overtake the original
+   */
+  boolean outdates(Incarnation claimed, List<Incarnation> earlier) {
     if (made != claimed.made) {
       return made > claimed.made;
     }
-    return number > claimed.number || (number == claimed.number && mark != claimed.mark);
+    return number > claimed.number
+        || Stream.concat(Stream.of(claimed), earlier.stream())
+            .anyMatch(start -> start.made == made && start.number == number && start.mark != mark);
   }
 
   /** {@code made/number/mark}, the mark as hexadecimal digits. */

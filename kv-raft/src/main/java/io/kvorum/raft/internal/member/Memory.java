@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.member;
 
+import io.kvorum.api.LogPosition;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** What a replica's data directory says of itself. What changes it is durable on return. */
@@ -29,6 +32,18 @@ public interface Memory {
 
   /** The directory holds all that the replica has promised, but for votes up to this term. */
   void remember(long votesAbove);
+
+  /**
+   * What a leader had committed before this replica joined, with the term up to which the replica
+   * must not vote. Empty unless it is joining.
+   */
+  Optional<LogPosition> joinsBehind();
+
+  /** Notes that; {@link #remember} and {@link #forget} end it. */
+  void joinBehind(LogPosition committed);
+
+  /** The starts on this directory before the present one, as far as it has kept them. */
+  List<Incarnation> earlierStarts();
 
   /** Whether it has forgotten because it was an older copy, and does not remember again yet. */
   boolean isOlderCopy();

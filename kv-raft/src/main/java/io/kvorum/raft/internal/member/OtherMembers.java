@@ -15,8 +15,8 @@ import java.util.function.BiFunction;
 
 /**
  * The members of the group without this replica. One whose directory is new has only its settings
- * to go by at first, and members may have joined and left since these were written. One thread
- * changes it.
+ * to go by at first, and members may have joined and left since these were written. One thread at a
+ * time changes it.
  */
 final class OtherMembers {
 
@@ -26,7 +26,7 @@ final class OtherMembers {
   private final String self;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
 
-  private long answerMillis = SHORTEST_ANSWER_MILLIS;
+  private volatile long answerMillis = SHORTEST_ANSWER_MILLIS;
 
   /* Each with the name by which it is asked, or its address if the settings do not name it. */
   private volatile Map<String, String> known = new TreeMap<>();

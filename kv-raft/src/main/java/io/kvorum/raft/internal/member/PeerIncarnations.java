@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -90,6 +91,7 @@ public final class PeerIncarnations {
   /**
    * Meets a replica that has started; durable on return.
    *
+   * @param earlier the starts that its directory has had before
    * @param remembers whether it takes its directory for all that it has promised
    * @param address where it is reached
    * @param inGroup where the group has it; null if it is no member yet
@@ -98,6 +100,7 @@ public final class PeerIncarnations {
   public synchronized boolean meet(
       String replica,
       Incarnation start,
+      List<Incarnation> earlier,
       boolean remembers,
       String address,
       @Nullable String inGroup) {
@@ -110,7 +113,7 @@ public final class PeerIncarnations {
     if (known != null && start.equals(known.start())) {
       return false;
     }
-    if (remembers && known != null && known.start().outdates(start)) {
+    if (remembers && known != null && known.start().outdates(start, earlier)) {
       return true;
     }
     boolean moved =

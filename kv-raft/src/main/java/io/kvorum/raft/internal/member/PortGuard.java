@@ -5,14 +5,20 @@ import io.kvorum.raft.internal.tls.NewConnection;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.RateLimitedLog;
 import io.kvorum.raft.internal.tls.Right;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -31,9 +37,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides which calls reach the Raft server behind a replica's port: those of the services that
- * replicas use among each other, from members of the group, as far as {@link VotingEligibility}
- * allows. Ratis adds its services for clients and administrators to the same port; anybody who
- * reaches it could delete a replica with them.
+ * replicas use among each other, from members of the group, as far as the {@link VoteGate} allows.
+ * That gate answers requests for votes itself. Ratis adds its services for clients and
+ * administrators to the same port; anybody who reaches it could delete a replica with them.
  */
 public final class PortGuard implements ServerInterceptor {
 
@@ -80,7 +86,7 @@ public final class PortGuard implements ServerInterceptor {
     Connected group = groups.get(append.getServerRequest().getRaftGroupId().getId());
     return group != null
         && group.isFrom(append.getServerRequest().getRequestorId(), sender)
-        && eligibilities.of(append.getServerRequest()).mayFollow(append.getLeaderTerm());
+        && follows(append);
   }
 
   /* Of any group that is here. */
@@ -114,8 +120,12 @@ public final class PortGuard implements ServerInterceptor {
         if (closed) {
           return;
         }
-        if (mayPass(message, caller)) {
+        if (message instanceof RequestVoteRequestProto vote) {
+          closed = true;
+          answer(vote, caller, call);
+        } else if (mayPass(message, caller)) {
           super.onMessage(message);
+          afterChangeOfLog(message);
         } else {
           closed = true;
           call.close(refusal(message, caller), new Metadata());
@@ -192,7 +202,7 @@ public final class PortGuard implements ServerInterceptor {
       return true;
     }
 
-    /* It changes nothing. Ratis says no, and the leader adds that the sender was removed. */
+    /* It changes nothing: the gate says no, and the leader adds that the sender was removed. */
     boolean isPreVoteOfOutsider(RequestVoteRequestProto vote) {
       Connected group = groups.get(vote.getServerRequest().getRaftGroupId().getId());
       return vote.getPreVote()
@@ -209,27 +219,78 @@ public final class PortGuard implements ServerInterceptor {
     }
   }
 
+  private void answer(RequestVoteRequestProto vote, Caller caller, ServerCall<?, ?> anyCall) {
+    @SuppressWarnings("unchecked") // only one method takes such a request
+    ServerCall<?, RequestVoteReplyProto> call = (ServerCall<?, RequestVoteReplyProto>) anyCall;
+    VoteGate gate = eligibilities.gateFor(vote.getServerRequest());
+    RequestVoteReplyProto reply = null;
+    try {
+      if (caller.isPreVoteOfOutsider(vote)) {
+        reply = gate == null ? null : gate.refuse(vote);
+      } else if (caller.isMember(vote.getServerRequest()) && gate != null) {
+        reply = gate.answer(vote);
+      }
+    } catch (IOException | IllegalStateException e) { // the replica has failed, or is closing
+      call.close(Status.UNAVAILABLE.withDescription(e.getMessage()), new Metadata());
+      return;
+    }
+    if (reply != null) {
+      call.sendHeaders(new Metadata());
+      call.sendMessage(reply);
+    }
+    call.close(reply == null ? refusal(vote, caller) : Status.OK, new Metadata());
+  }
+
   private boolean mayPass(Object message, Caller caller) {
     if (message instanceof AppendEntriesRequestProto append) {
-      return caller.isMember(append.getServerRequest())
-          && eligibilities.of(append.getServerRequest()).mayFollow(append.getLeaderTerm());
+      return caller.isMember(append.getServerRequest()) && follows(append);
     } else if (message instanceof InstallSnapshotRequestProto part) {
       return caller.isMember(part.getServerRequest())
-          && eligibilities.of(part.getServerRequest()).mayFollow(part.getLeaderTerm());
-    } else if (message instanceof RequestVoteRequestProto vote) {
-      VotingEligibility eligibility = eligibilities.of(vote.getServerRequest());
-      return (caller.isPreVoteOfOutsider(vote) || caller.isMember(vote.getServerRequest()))
-          && eligibility.hasAsked(vote.getServerRequest().getRequestorId().toStringUtf8())
-          && (vote.getPreVote()
-              ? eligibility.mayEncourage(vote.getCandidateTerm())
-              : eligibility.mayVote(vote.getCandidateTerm()));
+          && follows(part.getServerRequest(), part.getLeaderTerm(), Stream::empty);
     } else if (message instanceof StartLeaderElectionRequestProto start) {
+      VoteGate gate = eligibilities.gateFor(start.getServerRequest());
       return caller.isMember(start.getServerRequest())
-          && eligibilities.of(start.getServerRequest()).isComplete();
+          && gate != null
+          && gate.takesOver(
+              start.getServerRequest().getRequestorId().toStringUtf8(),
+              start.getLeaderLastEntry().getTerm());
     } else if (message instanceof ReadIndexRequestProto read) {
       return caller.isMember(read.getServerRequest());
     }
     caller.asks();
     return true;
+  }
+
+  private boolean follows(AppendEntriesRequestProto append) {
+    RaftRpcRequestProto header = append.getServerRequest();
+    return follows(
+        header,
+        append.getLeaderTerm(),
+        () ->
+            append.getCommitInfosList().stream()
+                .map(CommitInfoProto::getServer)
+                .filter(member -> member.getId().equals(header.getRequestorId()))
+                .map(RaftPeerProto::getAddress));
+  }
+
+  private boolean follows(RaftRpcRequestProto header, long term, Supplier<Stream<String>> leader) {
+    VoteGate gate = eligibilities.gateFor(header);
+    try {
+      return gate != null && gate.follows(header, term, leader);
+    } catch (IOException | IllegalStateException e) { // the replica has failed, or is closing
+      return false;
+    }
+  }
+
+  /* Entries and checkpoints may bring other members. Ratis has taken them over by now. */
+  private void afterChangeOfLog(Object message) {
+    RaftRpcRequestProto header =
+        message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0
+            ? append.getServerRequest()
+            : message instanceof InstallSnapshotRequestProto part ? part.getServerRequest() : null;
+    VoteGate gate = header == null ? null : eligibilities.gateFor(header);
+    if (gate != null) {
+      gate.updateTimer();
+    }
   }
 }

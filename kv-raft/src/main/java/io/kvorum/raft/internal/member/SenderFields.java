@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ public final class SenderFields {
 
   private static final int HISTORY = 1001; // fixed64, twice: the high and the low half of the id
   private static final int ADDRESS = 1002; // string, in requests for votes
+  private static final int STEPPED_DOWN = 1003; // varint 1, in requests for votes
 
   private SenderFields() {}
 
@@ -30,6 +32,21 @@ public final class SenderFields {
   public static Stream<String> address(RaftRpcRequestProto header) {
     return header.getUnknownFields().getField(ADDRESS).getLengthDelimitedList().stream()
         .map(ByteString::toStringUtf8);
+  }
+
+  /** Whether a candidate has seen the last leader step down for it, which ends all promises. */
+  static boolean hasLeaderSteppedDown(RaftRpcRequestProto header) {
+    return header.getUnknownFields().hasField(STEPPED_DOWN);
+  }
+
+  static RequestVoteRequestProto withLeaderSteppedDown(RequestVoteRequestProto request) {
+    UnknownFieldSet field =
+        UnknownFieldSet.newBuilder()
+            .addField(STEPPED_DOWN, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+            .build();
+    return request.toBuilder()
+        .setServerRequest(request.getServerRequest().toBuilder().mergeUnknownFields(field))
+        .build();
   }
 
   static UnknownFieldSet ofHistory(UUID id) {

@@ -32,11 +32,13 @@
  * <p>A replica that joins may be needed for a majority from the moment on at which it is a member,
  * and nobody can commit an entry for it without a majority. So it votes before the third step. It
  * asks the leader for the members, who must not include it, and then for the newest entry that is
- * committed. When it holds that entry, it votes in later terms. If it was a member long ago, what
- * it acknowledged then counts only for leaders that have it among their members. This one has not,
- * so whatever was committed with its help is committed by now. A candidate that still has it among
- * its members, because it missed the change by which this replica had left, lacks that change, and
- * gets no vote.
+ * committed. It notes that entry and the leader's term on its disk before it asks to be added,
+ * because the group may need its vote after a restart too. When its log reaches that entry in that
+ * term or a later one, it votes and stands in later terms. If it was a member long ago, what it
+ * acknowledged then counts only for leaders that have it among their members. This one has not, so
+ * whatever was committed with its help is committed by now. A candidate that still has it among its
+ * members, because it missed the change by which this replica had left, lacks that change, and gets
+ * no vote.
  *
  * <p>A group that starts for the first time has nothing to remember. When a majority of the
  * members, this one included, was never admitted, and all others can be reached and say the same or
@@ -52,12 +54,16 @@
  *
  * <p>An older copy looks like the directory that it was copied from. What gives it away is what the
  * others have seen: each start of a replica has a number and a random mark, which it tells the
- * others, and they keep the newest. A replica that is told of a later start than its own, or of
- * another one with its number, begins to ask. A replica neither gives its vote to another one nor
- * takes that one's before it has asked it, so a majority in which the older copy and the next
- * leader meet finds it out. Nobody can tell when all who saw the later start are away. A further
- * group also asks each peer about the node's first group, and forgets when that does: a peer may
- * have met the later start in the first group only.
+ * others, and they keep the newest. A replica that is told of a later start than its own begins to
+ * ask. So does one whose directory has had another start with the same number; it tells its last 32
+ * starts for that. A replica gives a peer no vote, acknowledgement or term, and takes no vote from
+ * it, before that peer has answered, however long this takes. So a majority in which the older copy
+ * meets a replica that knows better finds it out. Nobody can tell when all who saw the later start
+ * are away. A further group also asks each peer about the node's first group, and forgets when that
+ * does: a peer may have met the later start in the first group only.
+ *
+ * <p>{@link io.kvorum.raft.internal.member.VoteGate} applies these rules to each vote, candidacy
+ * and new term, and states its invariants.
  */
 @NullMarked
 package io.kvorum.raft.internal.member;

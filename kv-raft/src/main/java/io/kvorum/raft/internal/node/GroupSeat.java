@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.node;
 
 import io.kvorum.raft.internal.member.Identities;
+import io.kvorum.raft.internal.member.VoteGate;
 import io.kvorum.raft.internal.member.VotingEligibility;
 import io.kvorum.raft.internal.ratis.GroupMembers;
 import io.kvorum.raft.internal.ratis.GroupServer;
@@ -16,6 +17,7 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
  * @param links to the other replicas
  * @param roster tells how each member does
  * @param eligibility how far this replica may take part
+ * @param gate through which its votes pass
  */
 public record GroupSeat(
     RaftPort port,
@@ -24,4 +26,5 @@ public record GroupSeat(
     PeerLinks links,
     Roster roster,
     VotingEligibility eligibility,
+    VoteGate gate,
     Identities identities) {}

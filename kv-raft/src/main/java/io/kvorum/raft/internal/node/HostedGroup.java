@@ -16,4 +16,7 @@ public interface HostedGroup extends AppendsInTurn.Parts {
 
   /** See {@link io.kvorum.raft.internal.rpc.RpcServer.Handler}. */
   CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender);
+
+  /** Stops the replica, because its disk has failed. */
+  void fail(Throwable cause);
 }

@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.member.KnownMembers;
 import io.kvorum.raft.internal.member.NodeChecks;
 import io.kvorum.raft.internal.member.PortGuard;
+import io.kvorum.raft.internal.member.VoteGate;
 import io.kvorum.raft.internal.member.VotingEligibility;
 import io.kvorum.raft.internal.protocol.Addressed;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
@@ -20,6 +21,7 @@ import io.kvorum.raft.internal.ratis.GroupMembers;
 import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.ratis.Heartbeats;
 import io.kvorum.raft.internal.ratis.RaftConnections;
+import io.kvorum.raft.internal.ratis.RatisVoter;
 import io.kvorum.raft.internal.ratis.Roster;
 import io.kvorum.raft.internal.rpc.Keepalive;
 import io.kvorum.raft.internal.rpc.PeerLinks;
@@ -166,6 +168,7 @@ public final class RaftPort {
     GroupMembers members = new GroupMembers(raft, raftGroup);
     hosted.connect(id, server);
     raft.start();
+    VoteGate gate = openGate(host, group, server, eligibility);
     GuardedServices services = (GuardedServices) raft.getServerRpc();
     host.directory().incarnations().moved().forEach(services::follow);
     PeerLinks links =
@@ -173,7 +176,7 @@ public final class RaftPort {
             new PeerLinks(
                 host.id(),
                 raftGroup,
-                members::all,
+                members::known,
                 dialling,
                 RaftSettings.messageBytes(settings),
                 RaftSettings.linkTimeout(settings)));
@@ -183,7 +186,20 @@ public final class RaftPort {
         .every(
             Keepalive.PERIOD_NANOS,
             new RaftConnections(services, hosted.servers().values(), followers)::look);
-    this.first = seat(server, members, links, eligibility);
+    this.first = seat(server, members, links, eligibility, gate);
+  }
+
+  private VoteGate openGate(
+      Host host, HostedGroup group, GroupServer server, VotingEligibility eligibility)
+      throws IOException {
+    VoteGate gate =
+        new VoteGate(
+            new RatisVoter(server, group::fail),
+            eligibility,
+            host.scheduler(),
+            host.settings().electionMin());
+    hosted.eligibilities().open(RaftGroupId.valueOf(server.group()), gate);
+    return gate;
   }
 
   private CompletableFuture<PeerAnswer> answer(
@@ -198,7 +214,11 @@ public final class RaftPort {
   }
 
   private GroupSeat seat(
-      GroupServer server, GroupMembers members, PeerLinks links, VotingEligibility eligibility) {
+      GroupServer server,
+      GroupMembers members,
+      PeerLinks links,
+      VotingEligibility eligibility,
+      VoteGate gate) {
     Roster roster = new Roster(server, members, followers, links);
     KnownMembers known =
         new KnownMembers(
@@ -208,7 +228,8 @@ public final class RaftPort {
             eligibility::isComplete,
             links::ask,
             Ticker.SYSTEM);
-    return new GroupSeat(this, server, members, links, roster, eligibility, new Identities(known));
+    return new GroupSeat(
+        this, server, members, links, roster, eligibility, gate, new Identities(known));
   }
 
   /**
@@ -244,9 +265,10 @@ public final class RaftPort {
     GroupServer server = new GroupServer(raft, id);
     GroupMembers members = new GroupMembers(raft, raftGroup);
     hosted.connect(id, server);
+    VoteGate gate = openGate(host, group, server, eligibility);
     host.directory().incarnations().moved().forEach(this::follow);
-    PeerLinks links = opened.add(first.links().inGroup(id.getUuid(), members::addresses));
-    return seat(server, members, links, eligibility);
+    PeerLinks links = opened.add(first.links().inGroup(id.getUuid(), members::known));
+    return seat(server, members, links, eligibility, gate);
   }
 
   private synchronized void begin(RaftGroup group, RaftProperties settings) throws IOException {

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.interpret.Lineage;
@@ -42,8 +43,11 @@ import org.jspecify.annotations.Nullable;
  * replica     name of the replica
  * members     names of all members, as the last start named them, with spaces between them
  * start       the newest start, see {@link Incarnation}
+ * earlier     the starts before it, newest first, 32 at most, with spaces between them
  * remembers   whether the directory holds all that the replica has promised
  * votesAbove  a term up to which it may have promised something that the directory does not hold
+ * joinsBehind while it joins: when the directory was made, and the term and index that a leader
+ *             had committed without it
  * beganWith   the starts of the others with which the group began, with spaces between them
  * recovers    the cluster's name before a {@link io.kvorum.raft.Recovery} that has not ended yet
  * history     the id of the history that the log and the store belong to, once it was applied
@@ -70,6 +74,9 @@ public final class ReplicaIdentity implements Memory {
   private static final String OLDER_COPY = "olderCopy";
   private static final String REMEMBERS = "remembers";
   private static final String VOTES_ABOVE = "votesAbove";
+  private static final String JOINS_BEHIND = "joinsBehind";
+  private static final String EARLIER = "earlier";
+  private static final int MOST_EARLIER = 32;
   private static final String BEGAN_WITH = "beganWith";
   private static final String RECOVERS = "recovers";
   private static final String HISTORY = "history";
@@ -341,7 +348,7 @@ public final class ReplicaIdentity implements Memory {
     properties.setProperty(RECOVERS, recovers());
     properties.setProperty(CLUSTER, cluster);
     properties.setProperty(MEMBERS, replica());
-    List.of(BEGAN_WITH, HISTORY, CALLED_BY, FENCED_BY).forEach(properties::remove);
+    List.of(BEGAN_WITH, JOINS_BEHIND, HISTORY, CALLED_BY, FENCED_BY).forEach(properties::remove);
     store();
   }
 
@@ -387,10 +394,35 @@ public final class ReplicaIdentity implements Memory {
 
   @Override
   public Set<Incarnation> beganWith() {
-    String text = properties.getProperty(BEGAN_WITH, "");
+    return Set.copyOf(starts(BEGAN_WITH));
+  }
+
+  @Override
+  public List<Incarnation> earlierStarts() {
+    return starts(EARLIER);
+  }
+
+  private List<Incarnation> starts(String key) {
+    String text = properties.getProperty(key, "");
     return text.isEmpty()
-        ? Set.of()
-        : Stream.of(text.split(" ", -1)).map(Incarnation::parse).collect(Collectors.toSet());
+        ? List.of()
+        : Stream.of(text.split(" ", -1)).map(Incarnation::parse).toList();
+  }
+
+  /* An earlier release leaves the line when it remembers or forgets. */
+  @Override
+  public Optional<LogPosition> joinsBehind() {
+    String[] words = properties.getProperty(JOINS_BEHIND, "").split(" ", -1);
+    return remembers() || words.length != 3 || Long.parseLong(words[0]) != start().made()
+        ? Optional.empty()
+        : Optional.of(new LogPosition(Long.parseLong(words[1]), Long.parseLong(words[2])));
+  }
+
+  @Override
+  public synchronized void joinBehind(LogPosition committed) {
+    properties.setProperty(
+        JOINS_BEHIND, start().made() + " " + committed.term() + " " + committed.index());
+    store();
   }
 
   @Override
@@ -404,7 +436,7 @@ public final class ReplicaIdentity implements Memory {
   public synchronized void forget() {
     properties.setProperty(REMEMBERS, "false");
     properties.setProperty(OLDER_COPY, "true");
-    properties.remove(START);
+    List.of(START, EARLIER, JOINS_BEHIND).forEach(properties::remove);
     countStart();
     store();
   }
@@ -416,7 +448,7 @@ public final class ReplicaIdentity implements Memory {
 
   @Override
   public synchronized void remember(long votesAbove) {
-    properties.remove(OLDER_COPY);
+    List.of(OLDER_COPY, JOINS_BEHIND).forEach(properties::remove);
     properties.setProperty(REMEMBERS, "true");
     properties.setProperty(VOTES_ABOVE, String.valueOf(votesAbove));
     store();
@@ -427,6 +459,13 @@ public final class ReplicaIdentity implements Memory {
     long made = last == null ? Ticker.SYSTEM.epochMillis() : Incarnation.parse(last).made();
     long number = last == null ? 1 : Incarnation.parse(last).number() + 1;
     Incarnation now = new Incarnation(made, number, new SecureRandom().nextLong());
+    if (last != null) {
+      properties.setProperty(
+          EARLIER,
+          Stream.concat(Stream.of(last), earlierStarts().stream().map(Incarnation::toString))
+              .limit(MOST_EARLIER)
+              .collect(Collectors.joining(" ")));
+    }
     properties.setProperty(START, now.toString());
   }
 
@@ -513,6 +552,8 @@ public final class ReplicaIdentity implements Memory {
       ReplicaIdentity read = new ReplicaIdentity(file, properties, Set.of());
       long unused = read.votesAbove();
       Set<Incarnation> unusedToo = read.beganWith();
+      var unusedStarts = read.earlierStarts();
+      var unusedPosition = read.joinsBehind();
     } catch (IllegalArgumentException | CharacterCodingException e) {
       throw unreadable(file, e);
     }

@@ -134,8 +134,8 @@ public final class PlacementPlan {
     if (first.voters().size() > layout.replicas()) {
       shrink(first);
     } else if (lacksVoters(first)) {
-      // Its learner has the data already. With the lost voter gone first, the change that adds
-      // the learner does not depend on the learner's vote.
+      // Its learner has the data already. With the lost voter gone first, a smaller majority adds
+      // it.
       Optional<String> lost = first.voters().stream().filter(this::isLost).max(BY_NAME);
       successor(first)
           .ifPresent(

@@ -68,10 +68,23 @@ public sealed interface PeerRequest {
    * @param remembers whether the asker takes its directory for all that it has promised
    * @param members names of the members of the asker's group
    * @param address where the asker is reached
+   * @param earlier starts of the asker's directory before this one; releases before 0.4 tell none
    */
   record Greeting(
-      String asker, String start, boolean remembers, SortedSet<String> members, String address)
-      implements PeerRequest {}
+      String asker,
+      String start,
+      boolean remembers,
+      SortedSet<String> members,
+      String address,
+      List<String> earlier)
+      implements PeerRequest {
+
+    /** Without earlier starts. */
+    public Greeting(
+        String asker, String start, boolean remembers, SortedSet<String> members, String address) {
+      this(asker, start, remembers, members, address, List.of());
+    }
+  }
 
   /**
    * What does the clock of your host say, and what can your release do? Answered with {@link

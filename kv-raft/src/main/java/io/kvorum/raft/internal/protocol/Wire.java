@@ -18,6 +18,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.TurnProto;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -97,7 +98,8 @@ public final class Wire {
               GreetingProto.newBuilder()
                   .setIncarnation(greeting.start())
                   .setRemembers(greeting.remembers())
-                  .addAllMembers(greeting.members()));
+                  .addAllMembers(greeting.members())
+                  .addAllEarlier(greeting.earlier()));
     } else if (request instanceof PeerRequest.Clock) {
       proto.setClock(true);
     } else if (request instanceof PeerRequest.AskMembers) {
@@ -162,7 +164,8 @@ public final class Wire {
             name(greeting.getIncarnation()),
             greeting.getRemembers(),
             members,
-            name(proto.getAddress()));
+            name(proto.getAddress()),
+            List.copyOf(greeting.getEarlierList()));
       }
       case CLOCK -> new PeerRequest.Clock();
       case MEMBERS -> new PeerRequest.AskMembers();

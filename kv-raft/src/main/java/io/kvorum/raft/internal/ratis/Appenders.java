@@ -4,12 +4,14 @@ package io.kvorum.raft.internal.ratis;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.raft.internal.member.Eligibilities;
 import io.kvorum.raft.internal.member.GuardedServices;
+import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
@@ -20,9 +22,14 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
@@ -58,6 +65,13 @@ import org.jspecify.annotations.Nullable;
  * refuses entries until the others have answered its greeting. Ratis sends the entries again and
  * again, and on a slow link those answers then never come in time.
  *
+ * <p>They send a replica that joins or leaves only entries that a majority of the voters hold. Such
+ * a replica cannot stand, and its vote may be needed. With the longest log it would refuse that
+ * vote.
+ *
+ * <p>They read the log themselves, with {@link LogBatch}. A purge would end Ratis's reading, and
+ * the appender with it.
+ *
  * <p>Ratis makes it by its name, see {@link RpcType#valueOf}.
  */
 public final class Appenders implements RpcType {
@@ -66,6 +80,7 @@ public final class Appenders implements RpcType {
   private static final String DIALLING = "kvorum.dialling";
   private static final String FOLLOWERS = "kvorum.followers";
   private static final int AWAY_TIMEOUTS = 3;
+  private static final long MAJORITY_POLL_MILLIS = 2;
 
   /**
    * Has a server that is built with these parameters ask for votes only as far as this allows, and
@@ -115,9 +130,15 @@ public final class Appenders implements RpcType {
     private final AwaitForSignal signal = new KeptSignal(getFollowerId());
     private final AppendWindow window = new AppendWindow();
     private final CommitNotice notice = new CommitNotice();
+    private final long maxAppendBytes;
 
     /* Decided once for each pass of the appender's thread, which asks in this order. */
     private boolean entriesWait;
+
+    /* Of the appender's thread. */
+    private @Nullable RaftConfiguration configuration;
+    private boolean isMember; // of that configuration
+    private boolean isSettled;
 
     /* The commit index that the follower is to hear of before the next heartbeat is due. */
     private final AtomicLong owed = new AtomicLong(RaftLog.INVALID_LOG_INDEX);
@@ -129,18 +150,21 @@ public final class Appenders implements RpcType {
         RaftServer.Division server, LeaderState state, FollowerInfo follower, Followers followers) {
       super(server, state, follower);
       this.followers = followers;
+      this.maxAppendBytes =
+          RaftServerConfigKeys.Log.Appender.bufferByteLimit(server.getRaftServer().getProperties())
+              .getSize();
       catchUp = new CatchUp(this, (KvStateMachine) server.getStateMachine());
     }
 
     @Override
     public void run() throws IOException {
       String id = getFollower().getId().toString();
-      UUID group = getServer().getGroup().getGroupId().getUuid();
-      followers.begin(group, id, this);
+      services().lead(getServer().getGroup().getGroupId());
+      followers.begin(group(), id, this);
       try (catchUp) {
         super.run();
       } finally {
-        followers.end(group, id, this);
+        followers.end(group(), id, this);
       }
     }
 
@@ -149,13 +173,68 @@ public final class Appenders implements RpcType {
       return getFollower().getMatchIndex();
     }
 
-    @Override
-    public void settle() {
-      if (getLeaderState().isFollowerBootstrapping(getFollower())) {
-        synchronized (getServer()) { // as Ratis does while it judges newcomers
-          RatisInternals.catchUp(getFollower());
+    private UUID group() {
+      return getServer().getMemberId().getGroupId().getUuid();
+    }
+
+    /*
+     * Ratis takes a learner for a newcomer as long as this leader leads, and likewise a voter whose
+     * appender has failed once. Each later addition of a member would wait for it.
+     */
+    private void settle() {
+      if (!isSettled && isMember()) {
+        isSettled = true;
+        if (getLeaderState().isFollowerBootstrapping(getFollower())) {
+          // Not on this thread: a leader that steps down waits for it under that monitor.
+          Threads.start("kvorum-settles-" + getFollowerId(), this::catchUpInRatis);
         }
       }
+    }
+
+    private void catchUpInRatis() {
+      synchronized (getServer()) { // as Ratis does while it judges newcomers
+        RatisInternals.catchUp(getFollower());
+      }
+    }
+
+    /* Whether the newest configuration has it as a voter or a learner. */
+    private boolean isMember() {
+      RaftConfiguration now = getServer().getRaftConf();
+      if (!now.equals(configuration)) {
+        configuration = now;
+        isMember =
+            Stream.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)
+                .flatMap(role -> now.getCurrentPeers(role).stream())
+                .anyMatch(peer -> peer.getId().equals(getFollowerId()));
+      }
+      return isMember;
+    }
+
+    /* The last entry that it may be sent. */
+    private long lastToSend() {
+      long last = getRaftLog().getNextIndex() - 1; // first: a change behind it is not sent yet
+      if (isMember()) {
+        return last;
+      }
+      long[] held =
+          getServer().getRaftConf().getCurrentPeers().stream()
+              .mapToLong(voter -> matchIndexOf(voter.getId()))
+              .sorted()
+              .toArray();
+      return Math.min(last, held[(held.length - 1) / 2]);
+    }
+
+    private long matchIndexOf(RaftPeerId voter) {
+      return voter.equals(getServer().getId())
+          ? getRaftLog().getFlushIndex()
+          : followers
+              .find(group(), voter.toString())
+              .map(Followers.Follower::matchIndex)
+              .orElse(RaftLog.INVALID_LOG_INDEX);
+    }
+
+    private boolean waitsForMajority() {
+      return !isMember() && hasAppendEntries() && getFollower().getNextIndex() > lastToSend();
     }
 
     @Override
@@ -266,6 +345,7 @@ public final class Appenders implements RpcType {
     /* Never what Ratis is to send. */
     @Override
     public @Nullable SnapshotInfo shouldInstallSnapshot() {
+      settle();
       catchUp.look(this::isHeldBack);
       remindOfSilentNewcomer();
       boolean there = getServer().getStateMachine().getLatestSnapshot() != null;
@@ -288,8 +368,7 @@ public final class Appenders implements RpcType {
     }
 
     private boolean isHeldBack() {
-      UUID group = getServer().getGroup().getGroupId().getUuid();
-      return followers.whyHeldBack(group, getFollowerId().toString()).isPresent();
+      return followers.whyHeldBack(group(), getFollowerId().toString()).isPresent();
     }
 
     /* Whether the log goes on from what it has; Ratis would send each newcomer a checkpoint. */
@@ -303,11 +382,15 @@ public final class Appenders implements RpcType {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
         long callId, boolean heartbeat) throws RaftLogIOException {
-      boolean waits = entriesWait || isWindowFull();
-      if (waits && getHeartbeatWaitTimeMs() > 0) {
+      long millis = getHeartbeatWaitTimeMs();
+      boolean waits = entriesWait || isWindowFull() || waitsForMajority();
+      if (waits && millis > 0) {
         return null;
       }
-      AppendEntriesRequestProto append = super.newAppendEntriesRequest(callId, heartbeat || waits);
+      AppendEntriesRequestProto append =
+          heartbeat || millis <= 0
+              ? super.newAppendEntriesRequest(callId, true)
+              : entries(callId, millis / 2);
       if (append != null && append.getEntriesCount() > 0) {
         window.sent(
             append.getEntries(append.getEntriesCount() - 1).getIndex(),
@@ -318,6 +401,28 @@ public final class Appenders implements RpcType {
         notice.sent(append.getLeaderCommit(), append.getEntriesCount() > 0, Ticker.SYSTEM.nanos());
       }
       return stamped(append);
+    }
+
+    /* Null if there are none, or the log does not reach the follower any more. */
+    private @Nullable AppendEntriesRequestProto entries(long callId, long spareMillis)
+        throws RaftLogIOException {
+      long next = getFollower().getNextIndex();
+      TermIndex previous = getPrevious(next);
+      if (previous == null
+          && next > RaftLog.LEAST_VALID_LOG_INDEX
+          && next != getFollower().getSnapshotIndex() + 1) {
+        return null;
+      }
+      List<LogEntryProto> entries =
+          LogBatch.read(
+              getRaftLog(),
+              next,
+              lastToSend(),
+              maxAppendBytes,
+              () -> getHeartbeatWaitTimeMs() > spareMillis);
+      return entries.isEmpty()
+          ? null
+          : getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, callId);
     }
 
     private @Nullable AppendEntriesRequestProto stamped(
@@ -340,8 +445,14 @@ public final class Appenders implements RpcType {
 
     @Override
     public long getWaitTimeMs() {
-      long millis =
-          entriesWait || isWindowFull() ? getHeartbeatWaitTimeMs() : super.getWaitTimeMs();
+      long millis;
+      if (entriesWait || isWindowFull()) {
+        millis = getHeartbeatWaitTimeMs();
+      } else if (waitsForMajority()) { // the answers of the others do not wake this appender
+        millis = Math.min(getHeartbeatWaitTimeMs(), MAJORITY_POLL_MILLIS);
+      } else {
+        millis = super.getWaitTimeMs();
+      }
       if (millis <= 0) {
         return millis;
       }

@@ -28,9 +28,6 @@ public final class Followers {
     /** For how long it has not answered. */
     long silentMillis();
 
-    /** Ends its time as a newcomer; Ratis does that for voters alone. */
-    default void settle() {}
-
     /** Why it does not keep up; null while it does. */
     @Nullable String trouble();
 

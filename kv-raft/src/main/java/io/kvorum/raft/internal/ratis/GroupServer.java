@@ -22,9 +22,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexReplyProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
-import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.LeaderElectionManagementRequest;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -57,6 +55,7 @@ public final class GroupServer implements AppendsInTurn.Log {
   private final RaftServerAsynchronousProtocol questions;
   private final RaftGroupId group;
   private final RaftPeerId self;
+  private final RatisElection election;
 
   /*
    * Every request gets a call id of its own and is never sent twice, so Ratis's retry cache, which
@@ -65,12 +64,6 @@ public final class GroupServer implements AppendsInTurn.Log {
   private final ClientId client = ClientId.randomId();
 
   private volatile @Nullable KnownVoters knownVoters;
-  private volatile boolean missesLeader;
-
-  // Why it does not stand for election; guarded by this.
-  private boolean isPaused;
-  private boolean hasNoVote;
-  private CompletableFuture<?> pausing = CompletableFuture.completedFuture(null);
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
   private record KnownVoters(RaftConfiguration configuration, Voters voters) {}
@@ -87,6 +80,15 @@ public final class GroupServer implements AppendsInTurn.Log {
     this.questions = servers;
     this.group = group;
     this.self = server.getId();
+    this.election = new RatisElection(division);
+  }
+
+  RaftServer.Division division() {
+    return division;
+  }
+
+  RatisElection election() {
+    return election;
   }
 
   /** This replica. */
@@ -99,8 +101,12 @@ public final class GroupServer implements AppendsInTurn.Log {
     return group.getUuid();
   }
 
-  /** The leader this replica knows of. */
+  /** The leader this replica knows of. One that cannot stand forgets a silent leader, too. */
   public Optional<String> leader() {
+    boolean missesLeader =
+        election.isTimerHeld()
+            && division.getInfo().isFollower()
+            && election.silentMillis() > electionMaxMillis();
     RaftPeerId leader = missesLeader ? null : division.getInfo().getLeaderId();
     return Optional.ofNullable(leader).map(RaftPeerId::toString);
   }
@@ -115,28 +121,9 @@ public final class GroupServer implements AppendsInTurn.Log {
     return division.getInfo().isLeader() && division.getInfo().isLeaderReady();
   }
 
-  /** The term. It never falls, and a vote given in it is on disk before it is sent. */
+  /** The term, which may not be durable yet. */
   public long term() {
     return division.getInfo().getCurrentTerm();
-  }
-
-  /**
-   * How long from now on this replica will, by itself, support no other leader than this one, in
-   * milliseconds: what is left of the time it waits for its leader before it takes part in an
-   * election. 0 when it does not follow that leader.
-   */
-  public long supportMillis(String leader) {
-    if (!division.getInfo().isFollower() || !leader().equals(Optional.of(leader))) {
-      return 0;
-    }
-    return supportMillis(division.getInfo().getRoleInfoProto(), electionMinMillis());
-  }
-
-  static long supportMillis(RoleInfoProto role, long electionMinMillis) {
-    long silent = role.getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
-    // 0 is also what Ratis tells while a follower becomes a candidate, and when it is none.
-    // 1 for what was rounded away.
-    return silent == 0 ? 0 : Math.max(0, electionMinMillis - silent - 1);
   }
 
   /** The log of this replica, to read its entries. */
@@ -195,8 +182,7 @@ public final class GroupServer implements AppendsInTurn.Log {
 
   @Override
   public int appendsUnderWay() {
-    RoleInfoProto role = division.getInfo().getRoleInfoProto();
-    return role.hasFollowerInfo() ? role.getFollowerInfo().getOutstandingOp() : 0;
+    return election.appendsUnderWay();
   }
 
   /** Those who vote now. */
@@ -303,53 +289,6 @@ public final class GroupServer implements AppendsInTurn.Log {
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
-  }
-
-  /**
-   * Keeps this replica from standing for election, or lets it again. One that has read an old entry
-   * with members it is not among, and then misses its leader, would stand, find that it is no
-   * member, and close.
-   */
-  public synchronized void pauseElections(boolean pause) {
-    isPaused = pause;
-    setElectionsPaused(isPaused || hasNoVote);
-  }
-
-  /**
-   * Keeps this replica running while it is no voter: it does not stand for election, and forgets a
-   * silent leader as a voter would. To be called several times in each election timeout.
-   */
-  public synchronized void standBy() {
-    boolean votes = voters().current().contains(self());
-    // Ratis refuses the request while it starts, which lasts until a leader counts this replica.
-    if (hasNoVote == votes
-        || (pausing.isCompletedExceptionally()
-            && division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING)) {
-      hasNoVote = !votes;
-      setElectionsPaused(isPaused || hasNoVote);
-    }
-    missesLeader =
-        !votes
-            && (division.getInfo().isCandidate()
-                || division
-                        .getInfo()
-                        .getRoleInfoProto()
-                        .getFollowerInfo()
-                        .getLeaderInfo()
-                        .getLastRpcElapsedTimeMs()
-                    > electionMaxMillis());
-  }
-
-  private synchronized void setElectionsPaused(boolean pause) {
-    pausing =
-        DaemonCall.of(
-            () ->
-                server.leaderElectionManagementAsync(
-                    pause
-                        ? LeaderElectionManagementRequest.newPause(
-                            client, self, group, CallId.getAndIncrement())
-                        : LeaderElectionManagementRequest.newResume(
-                            client, self, group, CallId.getAndIncrement())));
   }
 
   /** Asks this replica, the leader, to hand leadership over, to anyone when the peer is null. */

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The two things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
- * otherwise a replica works without them, and the log says so once.
+ * Three things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
+ * otherwise a replica works without them, and the log says so once. {@link RatisElection} has the
+ * ones that a replica cannot do without.
  */
 final class RatisInternals {
 
@@ -32,7 +33,8 @@ final class RatisInternals {
   static List<ManagedChannel> channels(Object client) {
     try {
       return List.of(
-          (ManagedChannel) field(client, "channel"), (ManagedChannel) field(client, "hbChannel"));
+          (ManagedChannel) valueOf(client, "channel"),
+          (ManagedChannel) valueOf(client, "hbChannel"));
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("its dead connections are not replaced", e);
       return List.of();
@@ -42,40 +44,48 @@ final class RatisInternals {
   /** Wakes the thread that writes a log, with the task to purge no files. */
   static void wakeWriter(RaftLog log) {
     try {
-      Object writer = field(log, "fileLogWorker");
+      Object writer = valueOf(log, "fileLogWorker");
       Class<?> files = Class.forName(SEGMENTS + "TruncationSegments");
       Constructor<?> listing =
           files.getDeclaredConstructor(
               String.class, Class.forName(SEGMENTS + "SegmentFileInfo"), List.class);
-      Method purge = writer.getClass().getDeclaredMethod("purge", files);
       listing.setAccessible(true);
-      purge.setAccessible(true);
-      purge.invoke(writer, listing.newInstance("close", null, List.of()));
+      method(writer.getClass(), "purge", files)
+          .invoke(writer, listing.newInstance("close", null, List.of()));
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("closing a replica takes up to a second longer", e);
-    }
-  }
-
-  private static Object field(Object owner, String name) throws ReflectiveOperationException {
-    Field field = owner.getClass().getDeclaredField(name);
-    field.setAccessible(true);
-    return field.get(owner);
-  }
-
-  private static void missed(String consequence, Exception cause) {
-    if (MISSED.add(consequence)) {
-      LOG.warn("this Ratis is not the one that Kvorum was built with: {}", consequence, cause);
     }
   }
 
   /** Marks a follower as one that is no newcomer any more. */
   static void catchUp(FollowerInfo follower) {
     try {
-      Method method = follower.getClass().getDeclaredMethod("catchUp");
-      method.setAccessible(true);
-      Object unused = method.invoke(follower);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this Ratis cannot keep learners", e);
+      method(follower.getClass(), "catchUp").invoke(follower);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed("a learner that is away holds up changes of the members", e);
+    }
+  }
+
+  static Object valueOf(Object owner, String field) throws ReflectiveOperationException {
+    return field(owner.getClass(), field).get(owner);
+  }
+
+  static Field field(Class<?> type, String name) throws NoSuchFieldException {
+    Field field = type.getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  static Method method(Class<?> type, String name, Class<?>... parameters)
+      throws NoSuchMethodException {
+    Method method = type.getDeclaredMethod(name, parameters);
+    method.setAccessible(true);
+    return method;
+  }
+
+  private static void missed(String consequence, Exception cause) {
+    if (MISSED.add(consequence)) {
+      LOG.warn("this Ratis is not the one that Kvorum was built with: {}", consequence, cause);
     }
   }
 }

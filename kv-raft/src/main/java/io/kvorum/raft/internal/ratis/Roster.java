@@ -69,14 +69,6 @@ public final class Roster {
     followers.holdBack(server.group(), learner);
   }
 
-  /** As the leader: has no later change of the members wait for a learner that is in the log. */
-  public void settleLearners() {
-    members
-        .learners()
-        .keySet()
-        .forEach(id -> followers.find(server.group(), id).ifPresent(Followers.Follower::settle));
-  }
-
   /** Notes why a learner is still held back. */
   public void explain(String learner, String why) {
     followers.explain(server.group(), learner, why);

@@ -30,7 +30,7 @@ public final class ReadIndexes {
   private final GroupServer server;
   private final PeerLinks peers;
   private final Scheduler scheduler;
-  private final Supplier<OptionalLong> ownTerm;
+  private final Function<String, OptionalLong> ownTerm;
   private final long roundNanos;
   private final QuorumRounds rounds;
   private final LeaderLease lease;
@@ -41,10 +41,14 @@ public final class ReadIndexes {
   private volatile @Nullable Supplier<KvException> stopped;
 
   /**
-   * @param ownTerm what this replica would answer to a term probe; empty if it would refuse
+   * @param ownTerm what this replica would answer to a term probe of a leader; empty if it would
+   *     refuse
    */
   public ReadIndexes(
-      GroupServer server, PeerLinks peers, Scheduler scheduler, Supplier<OptionalLong> ownTerm) {
+      GroupServer server,
+      PeerLinks peers,
+      Scheduler scheduler,
+      Function<String, OptionalLong> ownTerm) {
     this.ownTerm = ownTerm;
     this.server = server;
     this.peers = peers;
@@ -161,7 +165,7 @@ public final class ReadIndexes {
     long millis = TimeUnit.NANOSECONDS.toMillis(2 * roundNanos);
     // The leader gets a little less time, so that its own verdict still arrives here in time.
     PeerRequest.ReadIndex question =
-        new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, ownTerm.get());
+        new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, ownTerm.apply(leader));
     return scheduler
         .ticker()
         .orTimeout(

@@ -48,14 +48,16 @@
  *
  * <p><b>Lease reads</b> skip step 3 while a lease lasts ({@code LeaderLease}). With its term a
  * replica answers for how long it will support no other leader by itself: its election timeout,
- * less the time since it last heard of the asker. Until the shortest such promise of a majority has
- * run out, counted from the beginning of the round and with a quarter left as margin, no candidate
- * gets the support that it needs before it may ask for votes. Who hands leadership over gives up
- * its lease first, because the receiver asks for votes at once. The lease is checked after the call
- * began and after the commit index was taken, so the argument above holds with the moment of that
- * check in the place of the round; what happens between the check and the read of the store does no
- * harm, because what is acknowledged by then was not acknowledged when the call began. The
- * assumptions stand in {@link io.kvorum.api.ReadOptions#lease}.
+ * less the time since it last heard of the asker. {@code VoteGate} keeps that promise: the replica
+ * refuses all votes until then, also after a restart. So until the shortest promise of a majority
+ * has run out, counted from the beginning of the round and with a quarter left as margin, no other
+ * leader is elected. Only the leader's own step into a later term ends the promises early, which is
+ * how leadership is handed over. A leader also gives up its lease before a hand-over, because a
+ * successor of 0.3 does not wait for that. The lease is checked after the call began and after the
+ * commit index was taken, so the argument above holds with the moment of that check in the place of
+ * the round; what happens between the check and the read of the store does no harm, because what is
+ * acknowledged by then was not acknowledged when the call began. The assumptions stand in {@link
+ * io.kvorum.api.ReadOptions#lease}.
  *
  * <p>The commit index that Ratis's own read index answers from is not confirmed by a round that
  * began after the read, which is why it is not used.

@@ -17,8 +17,10 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Has this replica taken into a group that does not know it yet. Of one thread.
@@ -29,14 +31,14 @@ import java.util.function.Supplier;
  */
 final class Joiner {
 
+  private static final Logger LOG = LoggerFactory.getLogger(Joiner.class);
   private static final long QUESTION_MILLIS = 1_000;
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final GroupServer server;
   private final PeerLinks links;
   private final Supplier<Set<String>> others;
   private final boolean asLearner;
-  private long committedBefore = -1; // by the members without this replica; -1: not known
+  private boolean knowsCommitted; // by the members without this replica
 
   /**
    * @param others names of the members, as far as this replica knows
@@ -52,15 +54,15 @@ final class Joiner {
   /**
    * Asks whoever leads, and returns when this replica is a member.
    *
-   * @param holdsAll told a term, perhaps more than once, when this replica holds all that was
-   *     committed without it; never if it was a member all along
+   * @param committedBefore told a leader, and the last index that it has committed without this
+   *     replica, before the leader is asked to add it; never if it was a member all along
    * @throws UnavailableException if it is no member at the deadline; it may become one later
    */
-  void join(String address, Deadline deadline, LongConsumer holdsAll) {
+  void join(String address, Deadline deadline, ObjLongConsumer<String> committedBefore) {
     String why = "no member was reached";
     for (String peer : others.get()) {
       try {
-        PeerAnswer answer = askToBeAdded(orNewerLeader(peer), address, deadline, holdsAll);
+        PeerAnswer answer = askToBeAdded(orNewerLeader(peer), address, deadline, committedBefore);
         if (answer instanceof PeerAnswer.Done) {
           return;
         } else if (answer instanceof PeerAnswer.Refused refused) {
@@ -76,6 +78,26 @@ final class Joiner {
     throw new UnavailableException("replica " + server.self() + " is no member yet: " + why, null);
   }
 
+  /** Finds out from when on it may vote, as {@link #join} does, and does not ask to be added. */
+  void prepare(ObjLongConsumer<String> committedBefore) {
+    if (!knowsCommitted && server.leader().isEmpty()) {
+      for (String peer : others.get()) {
+        try {
+          findCommitted(peer, committedBefore);
+        } catch (UnavailableException e) {
+          LOG.debug("{}: {} has not told what is committed", server.self(), peer, e);
+        }
+      }
+    }
+  }
+
+  private void findCommitted(String peer, ObjLongConsumer<String> committedBefore) {
+    if (!knowsCommitted && leadsWithoutSelf(peer)) {
+      committedBefore.accept(peer, committed(peer));
+      knowsCommitted = true;
+    }
+  }
+
   /* The address of the leader, if that has joined since this replica was told the members. */
   private String orNewerLeader(String peer) {
     if (!(ask(peer, new PeerRequest.AskMembers()) instanceof PeerAnswer.Members told)) {
@@ -89,22 +111,14 @@ final class Joiner {
   }
 
   private PeerAnswer askToBeAdded(
-      String peer, String address, Deadline deadline, LongConsumer holdsAll) {
-    if (committedBefore < 0 && leadsWithoutSelf(peer)) {
-      committedBefore = committed(peer);
-    }
+      String peer, String address, Deadline deadline, ObjLongConsumer<String> committedBefore) {
+    findCommitted(peer, committedBefore);
     long millis = Math.max(1, deadline.remainingMillis());
     CompletableFuture<PeerAnswer> answer =
         Ticker.SYSTEM.orTimeout(
             links.ask(peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner)),
             millis,
             TimeUnit.MILLISECONDS);
-    while (!answer.isDone()) {
-      if (committedBefore >= 0 && server.commitIndex() >= committedBefore) {
-        holdsAll.accept(server.term());
-      }
-      Waiting.pause(POLL_NANOS, "while this replica joined its group");
-    }
     return Waiting.until(deadline, answer, UnavailableException::new);
   }
 

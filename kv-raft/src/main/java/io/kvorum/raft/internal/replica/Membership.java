@@ -34,7 +34,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
-import java.util.function.LongConsumer;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
@@ -147,9 +146,9 @@ public final class Membership {
     return change;
   }
 
-  /** Asks to be taken in, see {@link Joiner#join}. */
-  void join(String address, Deadline deadline, LongConsumer holdsAll) {
-    joiner.join(address, deadline, holdsAll);
+  /** Has this replica taken in. */
+  Joiner joiner() {
+    return joiner;
   }
 
   private CompletableFuture<PeerAnswer> askLeader(PeerRequest request) {

@@ -6,7 +6,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.member.EligibilityCheck;
-import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Threads;
@@ -16,7 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * @param joinAddress where the others reach a replica that joins; null for one that belongs already
  */
 record NewEntry(
-    GroupServer server,
     Submitter submitter,
     AppliedWaiters waiters,
     Membership membership,
@@ -39,11 +37,13 @@ record NewEntry(
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   @Override
-  public LogPosition pass(BooleanSupplier goOn, LongConsumer holdsAll) {
+  public LogPosition pass(BooleanSupplier goOn, ObjLongConsumer<String> committedBefore) {
     Deadline deadline = Deadline.after(COMMIT_TIMEOUT);
-    server.pauseElections(true); // also until the next try, when this one fails
+
     if (joinAddress != null) {
-      membership.join(joinAddress, deadline, holdsAll);
+      membership.joiner().join(joinAddress, deadline, committedBefore);
+    } else {
+      membership.joiner().prepare(committedBefore); // an operator may be about to add it
     }
     LogPosition entry =
         Waiting.until(
@@ -60,7 +60,7 @@ record NewEntry(
       Threads.park(POLL_NANOS);
     }
     LogPosition unused = Waiting.until(deadline, applied, UnavailableException::new);
-    server.pauseElections(false);
+
     return entry;
   }
 }

@@ -52,7 +52,8 @@ record PeerHandlers(
     // The promise first: one of an earlier term comes with a later term, and counts for nothing.
     dispatcher.atOnce(
         PeerRequest.TermProbe.class,
-        (probe, sender) -> handshake.term(server.supportMillis(probe.asker())));
+        (probe, sender) ->
+            handshake.term(probe.asker(), replica.seat().gate().promiseTo(probe.asker())));
     dispatcher.atOnce(
         PeerRequest.Greeting.class,
         (greeting, sender) ->

@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Finds out that this replica was removed from its group. One that runs meanwhile is closed by
- * Ratis. One that is started again on a log in which its removal has begun takes no part in
- * elections and hears of nobody, so it asks the leader.
+ * Finds out that this replica was removed from its group. One that has not heard of the change
+ * stands for election, and the leader's answer closes it. One whose log holds the change does not
+ * stand and hears of nobody, so it asks the leader.
  */
 final class Removal {
 

@@ -203,7 +203,7 @@ public final class Replica {
             host.directory().identity(),
             host.directory().incarnations(),
             seat.eligibility(),
-            server::term,
+            seat.gate()::term,
             seat.members()::addresses,
             seat.port()::follow,
             state.clock());
@@ -282,12 +282,12 @@ public final class Replica {
             seat.eligibility(),
             links::ask,
             new NewEntry(
-                server,
                 submitter,
                 state.applied(),
                 membership,
                 settings.join().isEmpty() ? null : settings.self().address()),
             state.clock(),
+            server::isElected,
             state.events()::broken,
             settings.electionMax());
     seat.port().checks().add(settings.cluster(), eligibilityCheck);

@@ -104,4 +104,9 @@ public record ReplicaState(
   public void beforePart(String copy, long bytes, boolean last) {
     machine.beforePart(copy, bytes, last);
   }
+
+  @Override
+  public void fail(Throwable cause) {
+    events.broken(cause);
+  }
 }

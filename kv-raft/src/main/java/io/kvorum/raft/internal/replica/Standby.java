@@ -27,7 +27,6 @@ import java.util.function.Function;
  */
 final class Standby {
 
-  private static final int LOOKS_IN_A_TIMEOUT = 6;
   private static final long ANSWER_MILLIS = 2_000;
   private static final long ADD_MILLIS = 10_000;
 
@@ -44,15 +43,6 @@ final class Standby {
 
   /** Looks now and then, until the timer is closed. */
   void begin(Scheduler scheduler) {
-    server.standBy();
-    scheduler.every(
-        settings.electionMin().toNanos() / LOOKS_IN_A_TIMEOUT,
-        () -> {
-          server.standBy();
-          if (server.isElected()) {
-            seat.roster().settleLearners();
-          }
-        });
     scheduler.every(settings.electionMax().toNanos(), this::look);
   }
 

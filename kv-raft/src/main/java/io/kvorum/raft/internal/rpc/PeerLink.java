@@ -117,13 +117,16 @@ final class PeerLink {
       // What the quick stream answers is taken by the network's own thread.
       quick =
           new PeerStream(
-              channel.newCall(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run)),
+              dialling
+                  .calls(channel)
+                  .newCall(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run)),
               end -> failed(this, end));
       work = open(PeerProtocol.WORK);
     }
 
     private PeerStream open(MethodDescriptor<Envelope, Envelope> method) {
-      return new PeerStream(channel.newCall(method, CallOptions.DEFAULT), end -> failed(this, end));
+      return new PeerStream(
+          dialling.calls(channel).newCall(method, CallOptions.DEFAULT), end -> failed(this, end));
     }
 
     CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {

@@ -2,9 +2,13 @@
 package io.kvorum.raft.internal.tls;
 
 import io.kvorum.raft.internal.runtime.Ticker;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptors;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
@@ -17,17 +21,19 @@ import org.jspecify.annotations.Nullable;
 public final class Dialling {
 
   /** All connections are in plain text. */
-  public static final Dialling PLAIN = new Dialling(null, false);
+  public static final Dialling PLAIN = new Dialling(null, false, List.of());
 
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final @Nullable Tls tls;
   private final boolean fallsBack;
+  private final List<ClientInterceptor> taps;
   private final Set<String> plain = ConcurrentHashMap.newKeySet();
   private volatile Runnable changed = () -> {};
   private volatile long lookedNanos = Ticker.SYSTEM.nanos() - PERIOD_NANOS;
 
-  private Dialling(@Nullable Tls tls, boolean fallsBack) {
+  private Dialling(@Nullable Tls tls, boolean fallsBack, List<ClientInterceptor> taps) {
+    this.taps = taps;
     this.tls = tls;
     this.fallsBack = fallsBack;
   }
@@ -38,7 +44,16 @@ public final class Dialling {
    * @param fallsBack whether those who cannot do so are talked to in plain text
    */
   public static Dialling with(Tls tls, boolean fallsBack) {
-    return new Dialling(tls, fallsBack);
+    return new Dialling(tls, fallsBack, List.of());
+  }
+
+  Dialling through(ClientInterceptor tap) {
+    return new Dialling(tls, fallsBack, List.of(tap));
+  }
+
+  /** What calls are made on: the connection itself, unless a test has set a {@link Wiretap}. */
+  public Channel calls(Channel connection) {
+    return ClientInterceptors.intercept(connection, taps);
   }
 
   /** To be run when {@link #toAll} has changed. */

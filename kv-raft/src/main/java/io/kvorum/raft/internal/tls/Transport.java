@@ -16,13 +16,20 @@ import org.slf4j.LoggerFactory;
  * @param tls null when it has no certificate
  * @param takesPlainText whether replicas without TLS are talked to, too
  * @param rule what certificates may do that are no member's
+ * @param wiretap of a test; null otherwise
  */
-public record Transport(@Nullable Tls tls, boolean takesPlainText, AccessRule rule) {
+public record Transport(
+    @Nullable Tls tls, boolean takesPlainText, AccessRule rule, @Nullable Wiretap wiretap) {
 
   private static final Logger LOG = LoggerFactory.getLogger(Transport.class);
 
   /** Everything is in plain text, and nobody proves who he is. */
-  public static final Transport PLAIN = new Transport(null, true, AccessRule.UNSET);
+  public static final Transport PLAIN = new Transport(null, true, AccessRule.UNSET, null);
+
+  /** The same with a test's wiretap. */
+  public Transport through(Wiretap tap) {
+    return new Transport(tls, takesPlainText, rule, tap);
+  }
 
   /** When the certificate in force, or one between it and its authority, expires. */
   public Optional<Instant> expires() {
@@ -36,7 +43,8 @@ public record Transport(@Nullable Tls tls, boolean takesPlainText, AccessRule ru
 
   /** For the connections that go out. */
   public Dialling dialling() {
-    return tls == null ? Dialling.PLAIN : Dialling.with(tls, takesPlainText);
+    Dialling dialling = tls == null ? Dialling.PLAIN : Dialling.with(tls, takesPlainText);
+    return wiretap == null ? dialling : dialling.through(wiretap.outgoing());
   }
 
   /**
@@ -52,12 +60,13 @@ public record Transport(@Nullable Tls tls, boolean takesPlainText, AccessRule ru
               + " group, and then read, write and remove members; name the hosts that may, with"
               + " TlsOptions.allowJoin or the property allow-join");
     }
-    return server.addTransportFilter(
-        new ServerTransportFilter() {
-          @Override
-          public Attributes transportReady(Attributes connection) {
-            return connection.toBuilder().set(PeerIdentity.RULE, rule).build();
-          }
-        });
+    return (wiretap == null ? server : server.intercept(wiretap.incoming()))
+        .addTransportFilter(
+            new ServerTransportFilter() {
+              @Override
+              public Attributes transportReady(Attributes connection) {
+                return connection.toBuilder().set(PeerIdentity.RULE, rule).build();
+              }
+            });
   }
 }

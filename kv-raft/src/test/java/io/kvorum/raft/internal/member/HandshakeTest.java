@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.clock.GroupClock;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
@@ -10,7 +11,9 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -91,6 +94,21 @@ class HandshakeTest {
   }
 
   private static final class Remembering implements Memory {
+
+    @Override
+    public Optional<LogPosition> joinsBehind() {
+      return Optional.empty();
+    }
+
+    @Override
+    public void joinBehind(LogPosition committed) {
+      throw new AssertionError("nobody asks for this");
+    }
+
+    @Override
+    public List<Incarnation> earlierStarts() {
+      return List.of();
+    }
 
     @Override
     public boolean isOlderCopy() {

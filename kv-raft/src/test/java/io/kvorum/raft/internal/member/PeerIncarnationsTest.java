@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,9 +23,9 @@ class PeerIncarnationsTest {
 
   @TempDir Path folder;
 
-  private boolean isOutdated(Incarnation start) throws IOException {
+  private boolean isOutdated(Incarnation start, Incarnation... earlier) throws IOException {
     return PeerIncarnations.open(folder)
-        .meet("n2", start, true, "host:1", "host:1"); // what was seen is durable
+        .meet("n2", start, List.of(earlier), true, "host:1", "host:1"); // what was seen is durable
   }
 
   @Test
@@ -40,21 +41,30 @@ class PeerIncarnationsTest {
   }
 
   @Test
+  void aCopyThatIsStartedOftenDoesNotOvertakeTheOriginal() throws IOException {
+    assertThat(isOutdated(SECOND, FIRST)).isFalse();
+
+    assertThat(isOutdated(new Incarnation(1_000, 3, 66), SECOND_OF_A_COPY, FIRST)).isTrue();
+    assertThat(isOutdated(THIRD, SECOND, FIRST)).isFalse();
+  }
+
+  @Test
   void oneThatKnowsThatItForgotIsAlwaysWelcome() throws IOException {
     PeerIncarnations known = PeerIncarnations.open(folder);
-    assertThat(known.meet("n2", THIRD, true, "host:1", "host:1")).isFalse();
-    assertThat(known.meet("n2", FIRST, false, "host:1", "host:1")).isFalse();
-    assertThat(known.meet("n2", FIRST, true, "host:1", "host:1")).isFalse(); // it has caught up
-    assertThat(known.meet("n3", FIRST, true, "host:1", "host:1")).isFalse();
+    assertThat(known.meet("n2", THIRD, List.of(), true, "host:1", "host:1")).isFalse();
+    assertThat(known.meet("n2", FIRST, List.of(), false, "host:1", "host:1")).isFalse();
+    assertThat(known.meet("n2", FIRST, List.of(), true, "host:1", "host:1"))
+        .isFalse(); // it has caught up
+    assertThat(known.meet("n3", FIRST, List.of(), true, "host:1", "host:1")).isFalse();
   }
 
   /** It may have moved before this replica has met it, and the log still names the old address. */
   @Test
   void oneIsFollowedThatIsNotWhereTheGroupHasIt() throws IOException {
     PeerIncarnations known = PeerIncarnations.open(folder);
-    assertThat(known.meet("n2", FIRST, true, "host:2", "host:1")).isFalse();
-    assertThat(known.meet("n3", FIRST, true, "host:3", "host:3")).isFalse();
-    assertThat(known.meet("n4", FIRST, true, "host:4", null)).isFalse();
+    assertThat(known.meet("n2", FIRST, List.of(), true, "host:2", "host:1")).isFalse();
+    assertThat(known.meet("n3", FIRST, List.of(), true, "host:3", "host:3")).isFalse();
+    assertThat(known.meet("n4", FIRST, List.of(), true, "host:4", null)).isFalse();
     assertThat(PeerIncarnations.open(folder).moved()).isEqualTo(Map.of("n2", "host:2"));
   }
 

@@ -3,7 +3,11 @@ package io.kvorum.raft.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.api.LogPosition;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What a replica may do, step by step. */
@@ -41,13 +45,42 @@ class VotingEligibilityTest {
 
   /** That one may know that the directory of this replica is an older copy. */
   @Test
-  void itGivesNoVoteToAReplicaThatItHasNotAsked() {
-    eligibility.asks(Set.of("n2", "n3"));
+  void itGreetsAPeerThatHasNotAnsweredBeforeItPromisesAnything() {
+    List<String> greeted = new ArrayList<>();
+    eligibility.greetBy((peer, addresses) -> greeted.add(peer + addresses.toList()));
     eligibility.admit(0);
-    eligibility.hasAnswered("n2");
-    assertThat(eligibility.hasAsked("n2")).isTrue();
-    assertThat(eligibility.hasAsked("n3")).isFalse();
-    assertThat(eligibility.hasAsked("n4")).as("a later member").isTrue();
+    eligibility.answeredBy("n2");
+
+    assertThat(eligibility.isAnsweredBy("n2", Stream::empty)).isTrue();
+    assertThat(eligibility.isAnsweredBy("n3", Stream::empty)).isFalse();
+    assertThat(eligibility.isAnsweredBy("n4", () -> Stream.of("host:4"))).isFalse();
+    assertThat(greeted).containsExactly("n3[]", "n4[host:4]");
+  }
+
+  @Test
+  void aNewcomerVotesAndStandsOnceItHoldsWhatWasCommittedWithoutIt() {
+    eligibility.learn(6, false);
+    eligibility.learnUpTo(new LogPosition(7, 100));
+
+    eligibility.logEndsAt(new LogPosition(7, 99));
+    eligibility.logEndsAt(new LogPosition(6, 150)); // of a leader that was deposed
+    assertThat(eligibility.mayVote(8)).isFalse();
+    assertThat(eligibility.mayStand(Set::of)).isFalse();
+
+    eligibility.logEndsAt(new LogPosition(7, 100));
+    assertThat(eligibility.mayVote(7)).isFalse();
+    assertThat(eligibility.mayVote(8)).isTrue();
+    assertThat(eligibility.mayStand(Set::of)).isTrue();
+  }
+
+  /** The log of an emptied founder begins with a group of itself alone. */
+  @Test
+  void inAGroupOfTwoItStandsOnlyOnceItsLogNamesTheOtherMember() {
+    eligibility.follows(Set.of("n2"));
+    eligibility.learn(7, true);
+
+    assertThat(eligibility.mayStand(Set::of)).isFalse();
+    assertThat(eligibility.mayStand(() -> Set.of("n2"))).isTrue();
   }
 
   @Test

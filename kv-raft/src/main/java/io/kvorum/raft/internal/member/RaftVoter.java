@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.member;
+
+import io.kvorum.api.LogPosition;
+import java.io.IOException;
+import java.util.Set;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+
+/**
+ * The election state of one Raft replica: term, vote and election timer. It follows Raft's rules
+ * alone; {@link VoteGate} adds Kvorum's. Any thread.
+ */
+public interface RaftVoter {
+
+  /** The newest term that survives a loss of power. Does not block. */
+  long durableTerm();
+
+  /** The last entry of the log, or of the checkpoint if the log is empty. */
+  LogPosition lastEntry();
+
+  /** Whether the newest configuration in the log gives this replica a vote. */
+  boolean isVoter();
+
+  /** The other voters of that configuration, and during a change those of the one before. */
+  Set<String> otherVoters();
+
+  /**
+   * The time for which this replica still waits for this leader before it would take part in an
+   * election, in milliseconds; 0 if it follows another leader or none. Does not block.
+   */
+  long waitsMillisFor(String leader);
+
+  /** Keeps the replica from becoming a candidate, or lets it. It goes on answering. */
+  void holdElectionTimer(boolean hold);
+
+  /** Makes the present term and vote durable, with the directory entry of their file. */
+  void syncTermAndVote() throws IOException;
+
+  /** Becomes a follower in this term if it is a later one. The term is durable on return. */
+  void enterTerm(long term) throws IOException;
+
+  /** Answers a request for a vote or pre-vote. Term and vote are durable on return. */
+  RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException;
+
+  /** Says no to such a request. Changes nothing, and does not block. */
+  RequestVoteReplyProto refuse(RequestVoteRequestProto request);
+}

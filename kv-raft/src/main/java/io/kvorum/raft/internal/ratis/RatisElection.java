@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.Timestamp;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The role, term, vote and election timer of a Ratis server, by reflection. All names are looked up
+ * at once, so a replica does not start on a Ratis that is built otherwise.
+ *
+ * <p>The timer's methods are for any thread. The others need the monitor of the server.
+ */
+final class RatisElection {
+
+  private static final String PACKAGE = "org.apache.ratis.server.impl.";
+
+  /* Ratis's timer does not fire while its count of appends under way is not 0. */
+  private static final int HOLD = 1 << 30;
+
+  private final RaftServer.Division server;
+  private final Object state;
+  private final AtomicReference<?> follower;
+  private final AtomicReference<?> leader;
+  private final Field appends;
+  private final Field heard;
+  private final Method startAsPeer;
+  private final Method setRole;
+  private final Method changeToFollower;
+  private final Method shouldSendShutdown;
+  private final Method getLastEntry;
+  private final Method getVotedFor;
+  private final Method grantVote;
+  private final Method persistMetadata;
+  private final Method checkLeadership;
+
+  private volatile boolean isHeld; // written under this
+
+  RatisElection(RaftServer.Division server) throws IOException {
+    this.server = server;
+    try {
+      Class<?> type = server.getClass();
+      Class<?> timer = Class.forName(PACKAGE + "FollowerState", false, type.getClassLoader());
+      Class<?> office = Class.forName(PACKAGE + "LeaderStateImpl", false, type.getClassLoader());
+      Object role = RatisInternals.valueOf(server, "role");
+      state = RatisInternals.valueOf(server, "state");
+      follower = (AtomicReference<?>) RatisInternals.valueOf(role, "followerState");
+      leader = (AtomicReference<?>) RatisInternals.valueOf(role, "leaderState");
+      appends = RatisInternals.field(timer, "outstandingOp");
+      heard = RatisInternals.field(timer, "lastRpcTime");
+      startAsPeer = RatisInternals.method(type, "startAsPeer", RaftPeerRole.class);
+      setRole = RatisInternals.method(type, "setRole", RaftPeerRole.class, Object.class);
+      changeToFollower =
+          RatisInternals.method(
+              type,
+              "changeToFollower",
+              long.class,
+              boolean.class,
+              boolean.class,
+              Object.class,
+              AtomicBoolean.class);
+      shouldSendShutdown =
+          RatisInternals.method(type, "shouldSendShutdown", RaftPeerId.class, TermIndex.class);
+      getLastEntry = RatisInternals.method(state.getClass(), "getLastEntry");
+      getVotedFor = RatisInternals.method(state.getClass(), "getVotedFor");
+      grantVote = RatisInternals.method(state.getClass(), "grantVote", RaftPeerId.class);
+      persistMetadata = RatisInternals.method(state.getClass(), "persistMetadata");
+      checkLeadership = RatisInternals.method(office, "checkLeadership");
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      throw new IOException(
+          "the Ratis on the class path is not the version that Kvorum was built with: " + e, e);
+    }
+  }
+
+  // ---- the timer -----------------------------------------------------------------------------
+
+  /** Keeps the follower from becoming a candidate, or lets it. */
+  synchronized void holdTimer(boolean hold) {
+    isHeld = hold;
+    Object timer = follower.get();
+    if (timer != null) {
+      int unused = appendsOf(timer).updateAndGet(count -> hold ? count | HOLD : count & ~HOLD);
+    }
+  }
+
+  boolean isTimerHeld() {
+    return isHeld;
+  }
+
+  /** How many appends the follower has begun and not ended. */
+  int appendsUnderWay() {
+    Object timer = follower.get();
+    return timer == null ? 0 : appendsOf(timer).get() & ~HOLD;
+  }
+
+  /** The time since the follower heard a leader or a candidate; very long in another role. */
+  long silentMillis() {
+    Object timer = follower.get();
+    return timer == null ? Integer.MAX_VALUE : ((Timestamp) read(heard, timer)).elapsedTimeMs();
+  }
+
+  private AtomicInteger appendsOf(Object timer) {
+    return (AtomicInteger) read(appends, timer);
+  }
+
+  // ---- role, term and vote -------------------------------------------------------------------
+
+  /** Makes a listener a follower, and likewise a server that waits to hear that it is a member. */
+  void startAsFollower() {
+    if (server.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
+      call(startAsPeer, server, RaftPeerRole.FOLLOWER);
+    } else if (server.getInfo().isListener()) {
+      call(setRole, server, RaftPeerRole.FOLLOWER, "a learner is a follower that does not stand");
+    }
+  }
+
+  /**
+   * Becomes a follower in this term, in memory. The future tells when the old role has ended.
+   *
+   * @param restartsTimer whether the timer of a follower begins anew
+   */
+  CompletableFuture<?> follow(long term, boolean restartsTimer, String reason) {
+    Object oldRole =
+        call(changeToFollower, server, term, restartsTimer, false, reason, new AtomicBoolean());
+    synchronized (this) {
+      holdTimer(isHeld);
+    }
+    return (CompletableFuture<?>) Optional.ofNullable(oldRole).orElseThrow();
+  }
+
+  /** Whether the leader still hears a majority. If not, it steps down. */
+  boolean keepsLeadership() {
+    Object office = leader.get();
+    return office != null && Boolean.TRUE.equals(call(checkLeadership, office));
+  }
+
+  /** Whether this server leads, and has committed the removal of this candidate. Any thread. */
+  boolean isRemoved(RaftPeerId candidate, TermIndex itsLastEntry) {
+    return Boolean.TRUE.equals(call(shouldSendShutdown, server, candidate, itsLastEntry));
+  }
+
+  /** Of the log or the checkpoint; null if there is neither. Any thread. */
+  @Nullable TermIndex lastEntry() {
+    return (TermIndex) call(getLastEntry, state);
+  }
+
+  @Nullable RaftPeerId votedFor() {
+    return (RaftPeerId) call(getVotedFor, state);
+  }
+
+  void grantVote(RaftPeerId candidate) {
+    call(grantVote, state, candidate);
+  }
+
+  /** Writes the file {@code raft-meta}. Its name is not durable yet. */
+  void writeTermAndVote() throws IOException {
+    try {
+      call(persistMetadata, state);
+    } catch (IllegalStateException e) {
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e);
+    }
+  }
+
+  private static Object read(Field field, Object owner) {
+    try {
+      return field.get(owner);
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static @Nullable Object call(Method method, Object owner, Object... arguments) {
+    try {
+      return method.invoke(owner, arguments);
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e);
+    } catch (InvocationTargetException e) {
+      throw new IllegalStateException(method.getName() + " has failed", e.getCause());
+    }
+  }
+}

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.api.LogPosition;
+import io.kvorum.fsm.checkpoint.DiskFailure;
+import io.kvorum.raft.internal.member.RaftVoter;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Raft's rules for votes, on the state of a Ratis server. Thread-safe. */
+public final class RatisVoter implements RaftVoter {
+  /*
+   * Implementation notes. Ratis's own answer to a candidate departs from Raft in ways that leave a
+   * running majority without a leader. It refuses a candidate that its log does not name yet. It
+   * refuses all candidates if it has started as a listener, or in the middle of a change of the
+   * members that concerns it. Raft votes without looking at the configuration (Ongaro's thesis,
+   * 4.1), and so do this class and the model in Members.tla.
+   *
+   * A pre-vote changes nothing here, not even the timer. So the timer tells how long the leader has
+   * been silent, and a promise can rest on it.
+   */
+
+  private static final Logger LOG = LoggerFactory.getLogger(RatisVoter.class);
+
+  private final GroupServer server;
+  private final RaftServer.Division division; // its monitor guards term, vote and role
+  private final RatisElection election;
+  private final Path directory;
+  private final Consumer<Throwable> failed;
+  private final Object syncing = new Object();
+
+  private volatile RaftStorageMetadata durable;
+
+  /**
+   * Makes a server that has just started a follower whose election timer is held.
+   *
+   * @param failed told when the term cannot be stored
+   */
+  public RatisVoter(GroupServer server, Consumer<Throwable> failed) throws IOException {
+    this.server = server;
+    this.division = server.division();
+    this.election = server.election();
+    this.directory = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
+    this.failed = failed;
+    synchronized (division) {
+      election.startAsFollower();
+      election.holdTimer(true);
+      this.durable = stored();
+      DurableFiles.sync(directory); // a killed process may have left the name in the page cache
+    }
+  }
+
+  @Override
+  public long durableTerm() {
+    return durable.getTerm();
+  }
+
+  @Override
+  public LogPosition lastEntry() {
+    TermIndex last = election.lastEntry();
+    return last == null ? LogPosition.NONE : new LogPosition(last.getTerm(), last.getIndex());
+  }
+
+  @Override
+  public boolean isVoter() {
+    return server.voters().current().contains(server.self());
+  }
+
+  @Override
+  public Set<String> otherVoters() {
+    Voters voters = server.voters();
+    Set<String> others = new HashSet<>(voters.current());
+    others.addAll(voters.previous());
+    others.remove(server.self());
+    return others;
+  }
+
+  @Override
+  public long waitsMillisFor(String leader) {
+    // The timer first: only the leader that is known behind it can have set it.
+    long silentMillis = election.silentMillis();
+    return division.getInfo().isFollower() && server.leader().filter(leader::equals).isPresent()
+        ? Math.max(0, server.electionMinMillis() - 1 - silentMillis) // 1 was rounded away
+        : 0;
+  }
+
+  @Override
+  public void holdElectionTimer(boolean hold) {
+    election.holdTimer(hold);
+  }
+
+  /* Ratis fsyncs the file and renames it, and then holds what it wrote in memory. */
+  @Override
+  public void syncTermAndVote() throws IOException {
+    if (stored().equals(durable)) {
+      return;
+    }
+    synchronized (syncing) {
+      RaftStorageMetadata stored = stored();
+      if (!stored.equals(durable)) {
+        store(() -> DurableFiles.sync(directory));
+        durable = stored;
+      }
+    }
+  }
+
+  private RaftStorageMetadata stored() throws IOException {
+    return division.getRaftLog().loadMetadata();
+  }
+
+  @Override
+  public void enterTerm(long term) throws IOException {
+    if (term <= durableTerm() && server.term() == durableTerm()) {
+      return;
+    }
+    CompletableFuture<?> oldRole = CompletableFuture.completedFuture(null);
+    synchronized (division) {
+      checkAlive();
+      if (term > server.term()) {
+        oldRole = election.follow(term, false, "leader of a later term");
+        store(election::writeTermAndVote);
+      }
+      syncTermAndVote();
+    }
+    var unused = oldRole.join(); // not under the monitor, which its threads may wait for
+  }
+
+  @Override
+  public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
+    RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
+    TermIndex itsLast = TermIndex.valueOf(request.getCandidateLastEntry());
+    long term = request.getCandidateTerm();
+    CompletableFuture<?> oldRole = CompletableFuture.completedFuture(null);
+    RequestVoteReplyProto reply;
+    synchronized (division) {
+      checkAlive();
+      TermIndex last = election.lastEntry();
+      boolean hasAll = last == null || last.compareTo(itsLast) <= 0;
+      boolean grants = false;
+      if (request.getPreVote()) {
+        grants = hasAll && !hasLeaderBesides(candidate);
+      } else if (isOpen(term, candidate)
+          // A replica that was removed must not depose the leader.
+          && (hasAll || otherVoters().contains(candidate.toString()))) {
+        oldRole = election.follow(term, true, "candidate " + candidate);
+        grants = hasAll;
+        if (grants) {
+          election.grantVote(candidate);
+        }
+        store(election::writeTermAndVote);
+      }
+      syncTermAndVote();
+      reply = reply(request, grants);
+    }
+    LOG.debug(
+        "{}: {} of term {} for {}: {}",
+        division.getMemberId(),
+        request.getPreVote() ? "pre-vote" : "vote",
+        term,
+        candidate,
+        reply.getServerReply().getSuccess() ? "granted" : "refused");
+    var unused = oldRole.join();
+    return reply;
+  }
+
+  /* Whether this replica still has a vote to give to this candidate in this term. */
+  private boolean isOpen(long term, RaftPeerId candidate) {
+    RaftPeerId votedFor = election.votedFor();
+    return term > server.term()
+        || (term == server.term()
+            && division.getInfo().getLeaderId() == null
+            && (votedFor == null || votedFor.equals(candidate)));
+  }
+
+  private boolean hasLeaderBesides(RaftPeerId candidate) {
+    if (division.getInfo().isLeader()) {
+      return election.keepsLeadership();
+    }
+    RaftPeerId leader = division.getInfo().getLeaderId();
+    return leader != null
+        && !leader.equals(candidate)
+        && election.silentMillis() < server.electionMinMillis();
+  }
+
+  @Override
+  public RequestVoteReplyProto refuse(RequestVoteRequestProto request) {
+    return reply(request, false);
+  }
+
+  /* Without the last entry: a candidate of Ratis would not count the vote of an empty log. */
+  private RequestVoteReplyProto reply(RequestVoteRequestProto request, boolean grants) {
+    RaftRpcRequestProto header = request.getServerRequest();
+    boolean isRemoved =
+        !grants
+            && election.isRemoved(
+                RaftPeerId.valueOf(header.getRequestorId()),
+                TermIndex.valueOf(request.getCandidateLastEntry()));
+    return RequestVoteReplyProto.newBuilder()
+        .setServerReply(
+            RaftRpcReplyProto.newBuilder()
+                .setRequestorId(header.getRequestorId())
+                .setReplyId(division.getId().toByteString())
+                .setRaftGroupId(header.getRaftGroupId())
+                .setCallId(header.getCallId())
+                .setSuccess(grants))
+        .setTerm(durableTerm())
+        .setShouldShutdown(isRemoved)
+        .build();
+  }
+
+  private void checkAlive() throws IOException {
+    if (!server.isAlive()) {
+      throw new IOException("this replica is closing");
+    }
+  }
+
+  private interface Write {
+    void run() throws IOException;
+  }
+
+  /* A replica that cannot keep its term stops. An interrupt is no failure of the disk. */
+  private void store(Write write) throws IOException {
+    try {
+      write.run();
+    } catch (IOException e) {
+      if (server.isAlive() && !Thread.currentThread().isInterrupted()) {
+        failed.accept(DiskFailure.of("the term and vote could not be written", e));
+      }
+      throw e;
+    }
+  }
+}
