@@ -228,13 +228,7 @@ public final class Chaos {
     Step last = null;
     try (Round round =
         new Round(
-            cluster,
-            number,
-            options.seed(),
-            options.callsPerSecond(),
-            pauses,
-            false,
-            setup.isSharded())) {
+            cluster, number, options.seed(), options.callsPerSecond(), pauses, setup.isSharded())) {
       History history;
       try {
         round.begin();

@@ -29,21 +29,18 @@ final class RandomClient implements Client {
   private final String prefix;
   private final Random random;
   private final AtomicLong values;
-  private final boolean leases;
+
   private long newest; // the timestamp of its last commit
 
   /**
    * @param prefix of all its keys
    * @param values so that every value is written once only
-   * @param leases whether to read by lease too: not where processes are paused at any moment, which
-   *     breaks what a lease assumes
    */
-  RandomClient(RecordingKv kv, String prefix, Random random, AtomicLong values, boolean leases) {
+  RandomClient(RecordingKv kv, String prefix, Random random, AtomicLong values) {
     this.kv = kv;
     this.prefix = prefix;
     this.random = random;
     this.values = values;
-    this.leases = leases;
   }
 
   /** All its keys. */
@@ -105,7 +102,7 @@ final class RandomClient implements Client {
       case 0 -> ReadOptions.atLeast(newest);
       case 1 -> ReadOptions.at(newest);
       case 2 -> ReadOptions.stale(MAX_AGE);
-      case 3 -> leases ? ReadOptions.lease() : ReadOptions.linearizable();
+      case 3 -> ReadOptions.lease();
       default -> ReadOptions.linearizable();
     };
   }

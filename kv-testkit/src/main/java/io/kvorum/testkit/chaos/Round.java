@@ -38,7 +38,7 @@ final class Round implements AutoCloseable {
   private final String prefix;
   private final Random seeds;
   private final Pauses pauses;
-  private final boolean leases;
+
   private final HistoryRecorder recorder = new HistoryRecorder();
   private final Clients clients;
   private final List<RovingWatch> watches = new ArrayList<>();
@@ -50,7 +50,6 @@ final class Round implements AutoCloseable {
   /**
    * @param number of the round, for the names of its keys
    * @param callsPerSecond at most, of all clients together
-   * @param leases whether to read by lease too, as {@link RandomClient} says
    * @param sharded whether the store has several groups, all of which wait for a read of the
    *     accounts
    */
@@ -60,13 +59,12 @@ final class Round implements AutoCloseable {
       long seed,
       int callsPerSecond,
       Pauses pauses,
-      boolean leases,
       boolean sharded) {
     this.cluster = cluster;
     this.prefix = "round" + number + "/";
     this.seeds = new Random(seed + number);
     this.pauses = pauses;
-    this.leases = leases;
+
     this.sharded = sharded;
     this.clients = new Clients(CLIENTS, callsPerSecond, pauses);
     this.uploads = new Uploads(prefix + "large/", replicas(), random());
@@ -83,7 +81,7 @@ final class Round implements AutoCloseable {
     for (int i = 0; i < WRITERS; i++) {
       Replicas replicas = replicas();
       RecordingKv kv = new RecordingKv(recorder, "c" + i, replicas::kv);
-      clients.begin(new RandomClient(kv, history(), random(), values, leases));
+      clients.begin(new RandomClient(kv, history(), random(), values));
     }
     KeyRange range = RandomClient.range(history());
     for (int i = 0; i < WATCHES; i++) {

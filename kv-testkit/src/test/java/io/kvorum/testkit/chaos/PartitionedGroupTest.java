@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Histories while what the replicas send each other is lost, in one direction or both: {@link
- * FaultyGroupTest} holds it back. Nobody is paused here, so leases hold and are read by too.
+ * FaultyGroupTest} holds it back.
  */
 @Timeout(900)
 @Tag("slow")
@@ -52,7 +52,7 @@ class PartitionedGroupTest {
     try (ProcessCluster cluster = ProcessCluster.start(folder, hosts, 3, program, Chaos.SETTINGS)) {
       cluster.awaitEveryLog();
       Transfers.open(cluster.kv(cluster.awaitLeader(), TIMEOUT));
-      try (Round round = new Round(cluster, 1, seed, CALLS_PER_SECOND, new Pauses(), true, false)) {
+      try (Round round = new Round(cluster, 1, seed, CALLS_PER_SECOND, new Pauses(), false)) {
         round.begin();
         for (int i = 0; i < FAULTS; i++) {
           calm();
