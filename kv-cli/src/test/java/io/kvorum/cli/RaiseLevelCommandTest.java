@@ -6,11 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +20,6 @@ final class RaiseLevelCommandTest {
   @TempDir Path dir;
 
   @Test
-  @Tag("slow")
   void a_held_level_is_shown_and_rises_only_by_the_command() {
     String at = "127.0.0.1:" + FreePorts.choose(1).get(0);
     KvNode.Builder builder = KvNode.builder().dataDir(dir).peer("n1", at).holdFeatureLevel(2);
@@ -45,22 +41,6 @@ final class RaiseLevelCommandTest {
       assertThat(Run.of("status", "--at", at).out())
           .contains("feature_level: 3", "feature_level_waits_for: nothing")
           .doesNotContain("history: none");
-    }
-  }
-
-  @Test
-  void an_import_into_a_directory_raises_no_further_than_it_needs(@TempDir Path input)
-      throws IOException {
-    KvNode.Builder builder = KvNode.builder().dataDir(dir).holdFeatureLevel(1);
-    builder.start().close();
-    Path file =
-        Files.writeString(
-            input.resolve("far.jsonl"),
-            "{\"key\":\"k\",\"value\":\"v\",\"expire_at\":\"2900-01-01T00:00:00Z\"}\n");
-    assertThat(Run.of("import", "--dir", dir.toString(), file.toString()).code()).isZero();
-    try (KvNode node = builder.requestTimeout(PATIENCE).start()) {
-      assertThat(node.kv().get(new byte[] {'k'})).containsExactly('v');
-      assertThat(node.featureLevel()).isEqualTo(2);
     }
   }
 }

@@ -9,7 +9,6 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
-import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.member.StoredMembers;
 import io.kvorum.raft.internal.node.DataDirectory;
@@ -124,8 +123,6 @@ final class GroupOfOne implements KeySpace {
 
   @Override
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
-    // Only an expiry that is centuries away needs more than the first level.
-    node.cluster().raiseFeatureLevel(new Request.Write(mutations).level(), ELECTION);
     return node.kv().writeAsync(mutations);
   }
 

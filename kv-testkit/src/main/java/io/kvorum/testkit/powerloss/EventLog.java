@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the log that {@code recorder.c} wrote; the grammar stands at its head. */
 final class EventLog {
@@ -24,29 +25,39 @@ final class EventLog {
     try (FileChannel channel = FileChannel.open(log, StandardOpenOption.READ)) {
       ByteBuffer in = channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size());
       in.order(ByteOrder.nativeOrder());
-      while (in.remaining() >= HEADER_BYTES) {
-        int type = in.getInt();
-        int flags = in.getInt();
-        long file = in.getLong();
-        long offset = in.getLong();
-        long length = in.getLong();
-        int n1 = in.getInt();
-        int n2 = in.getInt();
-        if (type < 1 || type > KINDS.length || n1 < 0 || n2 < 0) {
-          throw new IOException("not a record at byte " + (in.position() - HEADER_BYTES));
-        }
-        if (in.remaining() < (long) n1 + n2) {
-          break;
-        }
-        byte[] first = new byte[n1];
-        byte[] second = new byte[n2];
-        in.get(first).get(second);
-        events.add(new Event(KINDS[type - 1], flags, file, offset, length, first, second));
+      for (Event event = next(in); event != null; event = next(in)) {
+        events.add(event);
       }
     }
     if (events.isEmpty() || events.get(0).kind() != Event.Kind.ROOT) {
       throw new IOException("the child was not recorded: no root in " + log);
     }
     return events;
+  }
+
+  /** The event at the position of a buffer; null, and the position stays, unless it is whole. */
+  static @Nullable Event next(ByteBuffer in) throws IOException {
+    int start = in.position();
+    if (in.remaining() < HEADER_BYTES) {
+      return null;
+    }
+    int type = in.getInt();
+    int flags = in.getInt();
+    long file = in.getLong();
+    long offset = in.getLong();
+    long length = in.getLong();
+    int n1 = in.getInt();
+    int n2 = in.getInt();
+    if (type < 1 || type > KINDS.length || n1 < 0 || n2 < 0) {
+      throw new IOException("not a record at byte " + start);
+    }
+    if (in.remaining() < (long) n1 + n2) {
+      in.position(start);
+      return null;
+    }
+    byte[] first = new byte[n1];
+    byte[] second = new byte[n2];
+    in.get(first).get(second);
+    return new Event(KINDS[type - 1], flags, file, offset, length, first, second);
   }
 }

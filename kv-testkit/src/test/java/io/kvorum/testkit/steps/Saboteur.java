@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.steps;
+
+import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.powerloss.LiveRecord;
+import io.kvorum.testkit.steps.Case.Fault;
+import io.kvorum.testkit.steps.Message.Connection;
+import io.kvorum.testkit.steps.Message.Lane;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.jspecify.annotations.Nullable;
+
+/** Waits for the step of a {@link Case}, and strikes its victim there. Thread-safe. */
+final class Saboteur implements Network.Rules {
+  /*
+   * Implementation notes. The record of the files is read before each message passes. So a fault at
+   * a durable write takes effect before anybody hears of what followed that write, and the crash
+   * state is built for that very moment. The victim's threads go on until it is closed, unheard.
+   */
+
+  static final Executor POOL = Executors.newCachedThreadPool();
+
+  /* The same request to other replicas waits so long, so that the step is the first of its kind. */
+  private static final long HEAD_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final Case plan;
+  private final LiveRecord record;
+  private final Witness witness;
+  private final ToIntFunction<String> moments;
+  private final Network network = new Network(this);
+  private final Set<String> down = ConcurrentHashMap.newKeySet();
+  private final Set<String> refusing =
+      ConcurrentHashMap.newKeySet(); // down, and their hosts say so
+
+  private volatile @Nullable Steps steps;
+  private volatile @Nullable String candidate = "n1"; // until the fault, no other is heard
+  private volatile @Nullable String deposed;
+  private volatile @Nullable String cut;
+  private volatile @Nullable Connection stalled;
+  private volatile boolean hasStruck;
+  private volatile long struckNanos;
+  private volatile int crashMoment;
+
+  /**
+   * @param moments tells the present moment of a replica's disk
+   */
+  Saboteur(Case plan, LiveRecord record, Witness witness, ToIntFunction<String> moments) {
+    this.plan = plan;
+    this.record = record;
+    this.witness = witness;
+    this.moments = moments;
+  }
+
+  // ---- the script ----------------------------------------------------------------------------
+
+  /** Connects a node that is about to start. */
+  void comesUp(String id, KvNode.Builder node) {
+    network.reset(connection -> connection.joins(id));
+    refusing.remove(id);
+    down.remove(id);
+    network.connect(id, node);
+  }
+
+  void goesDown(String id) {
+    down.add(id);
+    refusing.add(id);
+  }
+
+  boolean isUp(String id) {
+    return !down.contains(id);
+  }
+
+  void onlyCandidate(String id) {
+    candidate = id;
+  }
+
+  void stallAppendsOf(String id) {
+    deposed = id;
+  }
+
+  /** Watches the steps from now on. */
+  void arm(long firstIndex) {
+    record.catchUp();
+    steps = new Steps(firstIndex);
+  }
+
+  /** Strikes no more, and returns the steps that it has seen. */
+  synchronized List<String> disarm() {
+    List<String> seen = Objects.requireNonNull(steps).seen();
+    steps = null;
+    candidate = null;
+    return seen;
+  }
+
+  boolean hasStruck() {
+    return hasStruck;
+  }
+
+  Duration sinceStrike() {
+    return Duration.ofNanos(System.nanoTime() - struckNanos);
+  }
+
+  int crashMoment() {
+    return crashMoment;
+  }
+
+  /** Sets of replicas. The group must go on if it has a majority without each of these sets. */
+  List<Set<String>> harmed() {
+    Connection one = stalled;
+    return (one == null ? Stream.of(plan.victim()) : Stream.of(one.caller(), one.callee()))
+        .<Set<String>>map(id -> new HashSet<>(List.of(id, Objects.requireNonNullElse(deposed, id))))
+        .toList();
+  }
+
+  /** Ends cuts and stalls. A cut has broken its connections. */
+  void heal() {
+    String isolated = cut;
+    if (isolated != null) {
+      network.reset(connection -> connection.joins(isolated));
+    }
+    cut = null;
+    stalled = null;
+    deposed = null;
+  }
+
+  /** To be called every few milliseconds. */
+  void look() {
+    record.catchUp();
+    if (!refusing.isEmpty()) {
+      network.reset(one -> refusing.contains(one.caller()) || refusing.contains(one.callee()));
+    }
+    network.look();
+  }
+
+  /** Lets all nodes close without a wait. */
+  void end() {
+    steps = null;
+    heal();
+    network.reset(connection -> true);
+    down.clear();
+  }
+
+  // ---- the steps -----------------------------------------------------------------------------
+
+  LiveRecord.Listener listenerOf(String replica) {
+    return new LiveRecord.Listener() {
+      @Override
+      public void written(String path, byte[] bytes) {
+        Steps now = steps;
+        if (now != null && isUp(replica)) {
+          now.written(replica, path, bytes);
+        }
+      }
+
+      @Override
+      public void synced(String path) {
+        Steps now = steps;
+        if (now != null && isUp(replica)) {
+          boolean unused = strikeAt(now.synced(replica, path.replaceFirst("data/", "")), null);
+        }
+      }
+    };
+  }
+
+  @Override
+  public BooleanSupplier sent(Message message) {
+    record.catchUp();
+    Steps now = steps;
+    if (message.body() instanceof RequestVoteRequestProto vote
+        && vote.getPreVote()
+        && !mayStand(message.from())) {
+      return () -> mayStand(message.from()) && isOpen(message);
+    } else if (now == null || hasStruck || !isOpen(message)) {
+      return () -> isOpen(message);
+    }
+    String subject = message.isAnswer() ? null : now.subject(message.body());
+    if (strikeAt(now.of(message), message.connection())) {
+      // It has left its sender. Only its receiver or its connection can still lose it.
+      return plan.fault() != Fault.STALL && message.from().equals(plan.victim())
+          ? () -> true
+          : () -> isOpen(message);
+    }
+    boolean waits =
+        subject != null
+            && plan.step().contains(" " + subject)
+            && !plan.step().startsWith(message.to());
+    long due = System.nanoTime() + (waits ? HEAD_START_NANOS : 0);
+    return () -> System.nanoTime() - due >= 0 && isOpen(message);
+  }
+
+  @Override
+  public void arrives(Message message) {
+    witness.hears(message);
+  }
+
+  private boolean mayStand(String replica) {
+    String only = candidate;
+    return hasStruck || only == null || only.equals(replica);
+  }
+
+  private boolean isOpen(Message message) {
+    Connection connection = message.connection();
+    String isolated = cut;
+    return isUp(connection.caller())
+        && isUp(connection.callee())
+        && !(isolated != null && connection.joins(isolated))
+        && !connection.equals(stalled)
+        && !(connection.caller().equals(deposed)
+            && (message.isAnswer() ? message.request() : message.body())
+                instanceof AppendEntriesRequestProto);
+  }
+
+  private synchronized boolean strikeAt(@Nullable String step, @Nullable Connection carrier) {
+    if (steps == null || hasStruck || !plan.step().equals(step)) {
+      return false;
+    }
+    String victim = plan.victim();
+    switch (plan.fault()) {
+      case NONE -> throw new IllegalStateException("no step has an empty name");
+      case RESTART -> goesDown(victim);
+      case POWER -> down.add(victim);
+      case CUT -> cut = victim;
+      case STALL -> stalled = carrier != null && carrier.joins(victim) ? carrier : lineOf(victim);
+    }
+    crashMoment = moments.applyAsInt(victim);
+    struckNanos = System.nanoTime();
+    hasStruck = true;
+    return true;
+  }
+
+  /* The connection that carries the leader's entries to the victim, or the victim's to another. */
+  private Connection lineOf(String victim) {
+    String leader = Objects.requireNonNull(witness.leader());
+    return new Connection(
+        leader, leader.equals(victim) ? (victim.equals("n2") ? "n1" : "n2") : victim, Lane.RAFT);
+  }
+}

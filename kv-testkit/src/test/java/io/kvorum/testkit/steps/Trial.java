@@ -1,0 +1,486 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.steps;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.SyncMode;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.store.DurableFiles;
+import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.powerloss.LiveRecord;
+import io.kvorum.testkit.powerloss.Survivors;
+import io.kvorum.testkit.steps.Case.Fault;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Runs one {@link Case} on real nodes, in a process whose files are recorded, and judges it. */
+final class Trial implements AutoCloseable {
+
+  private static final Duration ELECTION_MIN = Duration.ofMillis(300);
+  private static final Duration ELECTION_MAX = Duration.ofMillis(500);
+  private static final Duration PATIENCE = Duration.ofSeconds(45);
+  private static final Duration CALL = Duration.ofSeconds(2);
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final int TICKS_TO_WRITE = 20;
+  private static final int TICKS_TO_READ = 8;
+  private static final Executor ASIDE = task -> new Thread(task).start();
+
+  private final Case plan;
+  private final Procedure procedure;
+  private final LiveRecord record;
+  private final Path folder; // outside of the record
+  private final List<Integer> ports = FreePorts.choose(4);
+  private final List<String> broken = new CopyOnWriteArrayList<>();
+  private final Witness witness;
+  private final Saboteur saboteur;
+  private final Map<String, LiveRecord.Folder> disks = new ConcurrentHashMap<>();
+  private final Map<String, Path> directories = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<KvNode>> nodes = new ConcurrentHashMap<>();
+  private final List<CompletableFuture<?>> closing = new CopyOnWriteArrayList<>();
+
+  // The load: one write at a time, each of a new key, and lease reads of the newest one.
+  private final AtomicInteger keys = new AtomicInteger();
+  private final List<Integer> acknowledged = new CopyOnWriteArrayList<>();
+  private final AtomicBoolean isWriting = new AtomicBoolean();
+  private volatile boolean hasEnded;
+  private boolean isLoaded;
+  private long ticks;
+  private @Nullable String writtenAt;
+
+  Trial(Case plan, LiveRecord record, Path folder) throws IOException {
+    this.plan = plan;
+    this.procedure = plan.procedure();
+    this.record = record;
+    this.folder = Files.createDirectory(folder);
+    this.witness = new Witness(procedure::alwaysVotes, broken::add);
+    this.saboteur = new Saboteur(plan, record, witness, id -> disk(id).now());
+    for (String id : procedure.replicas()) {
+      disks.put(id, record.create(folder.getFileName() + "-" + id, saboteur.listenerOf(id)));
+      directories.put(id, disk(id).path().resolve("data"));
+    }
+  }
+
+  /**
+   * Runs the procedure with its fault.
+   *
+   * @return the steps that were seen, up to the fault
+   * @throws AssertionError if a promise was broken
+   */
+  List<String> run() throws IOException {
+    List.of("n1", "n2", "n3").forEach(this::start);
+    await("a group", leader -> List.of("n1", "n2", "n3").stream().allMatch(this::isReady));
+    await("the newest feature level", leader -> leader.featureLevel() >= 3);
+    procedure.prepare(this);
+    write(1);
+    long applied = node("n1").appliedPosition().index();
+    until("equal logs", () -> running().allMatch(one -> one.appliedPosition().index() >= applied));
+    if (plan.hasDeadVoter()) {
+      stop(procedure.deadVoter);
+    }
+
+    saboteur.arm(applied + 1);
+    procedure.begin(this);
+    isLoaded = true;
+    until("the procedure", () -> hasStruck() || holds(leader -> procedure.isDone(this, leader)));
+    pause(hasStruck() ? Duration.ZERO : ELECTION_MIN); // the last steps at the followers
+    List<String> steps = saboteur.disarm();
+
+    if (hasStruck()) {
+      suffer();
+    }
+    saboteur.heal();
+    awaitWrite("a write after the fault");
+    await("the end of the procedure", leader -> procedure.isDone(this, leader));
+    isLoaded = false;
+    judgeReplicas();
+    return steps;
+  }
+
+  /* The time in which the fault lasts. */
+  private void suffer() throws IOException {
+    String victim = plan.victim();
+    boolean crashes = plan.fault() == Fault.RESTART || plan.fault() == Fault.POWER;
+    CompletableFuture<?> closed = crashes ? close(victim) : CompletableFuture.completedFuture(null);
+    Set<String> unharmed = new HashSet<>(nodes.keySet());
+    if (saboteur.harmed().stream()
+        .allMatch(
+            harmed ->
+                procedure.isMajority(
+                    unharmed.stream()
+                        .filter(id -> !harmed.contains(id))
+                        .collect(Collectors.toSet())))) {
+      awaitWrite("a write of the running majority");
+    }
+    if (!crashes) {
+      pause(ELECTION_MAX.multipliedBy(2).minus(saboteur.sinceStrike()));
+      return;
+    }
+    until("the end of " + victim, closed::isDone);
+    Path left = folder.resolve(victim);
+    disk(victim)
+        .crashAt(
+            saboteur.crashMoment(), plan.fault() == Fault.POWER ? Survivors.NONE : Survivors.ALL)
+        .materialize(left);
+    witness.survives(victim, left);
+    directories.put(victim, left.resolve("data"));
+    start(victim);
+  }
+
+  private void judgeReplicas() {
+    List<Integer> expected = List.copyOf(acknowledged);
+    for (String id : procedure.votersAfter()) {
+      if (runs(id)) {
+        until("a read at " + id, () -> holds(leader -> hasAll(id, expected)));
+      }
+    }
+  }
+
+  private boolean hasAll(String id, List<Integer> expected) {
+    KvNode node = started(id);
+    if (node == null) {
+      return false;
+    }
+    Set<String> found =
+        node.kv().withTimeout(CALL).scan(KeyRange.prefix(bytes("k")), 10_000).stream()
+            .map(entry -> new String(entry.key(), UTF_8))
+            .collect(Collectors.toSet());
+    expected.stream()
+        .filter(key -> !found.contains("k" + key))
+        .forEach(key -> broken.add(id + " lacks the acknowledged write " + key));
+    return true;
+  }
+
+  // ---- for the procedures --------------------------------------------------------------------
+
+  boolean hasStruck() {
+    return saboteur.hasStruck();
+  }
+
+  void onlyCandidate(String id) {
+    saboteur.onlyCandidate(id);
+  }
+
+  void stallAppendsOf(String id) {
+    saboteur.stallAppendsOf(id);
+  }
+
+  String address(String id) {
+    return "127.0.0.1:" + ports.get(id.charAt(1) - '1');
+  }
+
+  boolean runs(String id) {
+    return nodes.containsKey(id);
+  }
+
+  boolean isReady(String id) {
+    KvNode node = started(id);
+    return node != null && node.ready().isYes();
+  }
+
+  KvNode node(String id) {
+    return Objects.requireNonNull(started(id), id + " does not run");
+  }
+
+  /** Begins to start a replica. */
+  void start(String id) {
+    KvNode.Builder node =
+        KvNode.builder()
+            .dataDir(Objects.requireNonNull(directories.get(id)))
+            .peer(id, address(id))
+            .cluster(folder.getFileName().toString()) // Ratis names its JMX beans by it
+            .electionTimeout(ELECTION_MIN, ELECTION_MAX)
+            .requestTimeout(CALL)
+            .diskReserve(0)
+            .fsmSyncMode(SyncMode.NOWAL);
+    if (id.equals("n4")) {
+      node.join(address("n1") + "," + address("n2"));
+    } else {
+      node.group("n1=" + address("n1") + ",n2=" + address("n2") + ",n3=" + address("n3"));
+    }
+    saboteur.comesUp(id, procedure.settings(node));
+    nodes.put(id, CompletableFuture.supplyAsync(node::start, ASIDE));
+  }
+
+  /** Takes a replica away without a word to the others. */
+  void stop(String id) {
+    if (runs(id)) {
+      saboteur.goesDown(id);
+      CompletableFuture<?> closed = close(id);
+      if (!plan.hasDeadVoter() || !id.equals(procedure.deadVoter)) { // that one never returns
+        until("the end of " + id, closed::isDone);
+      }
+    }
+  }
+
+  void restart(String id) {
+    stop(id);
+    start(id);
+    until("the restart of " + id, () -> isReady(id));
+  }
+
+  /** Purges the leader's log when it next reads the entries that this follower lacks. */
+  void purgeUnderReader(String follower, long index) {
+    new PurgeUnderReader(node("n1"), follower)
+        .begin(index, () -> witness.isKnownToLag(follower), () -> !hasEnded);
+  }
+
+  /** An operator's call, which a fault may end. */
+  void aside(Runnable call) {
+    var unused = CompletableFuture.runAsync(call, ASIDE);
+  }
+
+  void write(int count) {
+    for (int i = 0; i < count; i++) {
+      int key = keys.incrementAndGet();
+      repeat("a write", leader -> leader.kv().put(bytes("k" + key), new byte[1]));
+      acknowledged.add(key);
+    }
+  }
+
+  /** Makes a call at the leader until it succeeds. */
+  void repeat(String what, Consumer<KvNode> call) {
+    await(
+        what,
+        leader -> {
+          call.accept(leader);
+          return true;
+        });
+  }
+
+  /** Waits until something holds of the leader. */
+  void await(String what, Predicate<KvNode> condition) {
+    until(what, () -> holds(condition));
+  }
+
+  // ---- time ----------------------------------------------------------------------------------
+
+  /* A call may wait for a message that is held, so it runs beside the ticks. */
+  private boolean holds(Predicate<KvNode> condition) {
+    KvNode leader = leader();
+    if (leader == null || !leader.isLeader()) {
+      return false;
+    }
+    boolean struck = hasStruck();
+    CompletableFuture<Boolean> answer =
+        CompletableFuture.supplyAsync(() -> condition.test(leader), Saboteur.POOL);
+    while (!answer.isDone() && struck == hasStruck()) {
+      tick();
+    }
+    boolean holds =
+        answer.isDone()
+            && answer
+                .exceptionally(
+                    error -> {
+                      if (!(error.getCause() instanceof KvException) && struck == hasStruck()) {
+                        broken.add("a call has failed: " + error.getCause());
+                      }
+                      return false;
+                    })
+                .join();
+    for (int i = 0; i < TICKS_TO_READ && !holds && struck == hasStruck(); i++) {
+      tick();
+    }
+    return holds;
+  }
+
+  private void awaitWrite(String what) {
+    int before = keys.get();
+    until(what, () -> acknowledged.get(acknowledged.size() - 1) > before);
+  }
+
+  private void pause(Duration time) {
+    long end = System.nanoTime() + time.toNanos();
+    until("a pause", () -> System.nanoTime() - end >= 0);
+  }
+
+  private void until(String what, BooleanSupplier condition) {
+    long end = System.nanoTime() + PATIENCE.toNanos();
+    while (broken.isEmpty() && !condition.getAsBoolean()) {
+      if (System.nanoTime() - end > 0) {
+        broken.add("waited " + PATIENCE.toSeconds() + " s for " + what + ": " + states());
+      }
+      tick();
+    }
+    if (!broken.isEmpty()) {
+      throw new AssertionError(String.join("; ", broken));
+    }
+  }
+
+  private void tick() {
+    LockSupport.parkNanos(TICK_NANOS);
+    saboteur.look();
+    nodes.forEach(this::watch);
+    ticks++;
+    KvNode leader = leader();
+    if (isLoaded && leader != null) {
+      if (!leader.id().equals(writtenAt)) { // the old leader may never answer
+        writtenAt = leader.id();
+        isWriting.set(true);
+        writeAt(leader);
+      } else if (ticks % TICKS_TO_WRITE == 0 && !isWriting.getAndSet(true)) {
+        writeAt(leader);
+      }
+    }
+    if (isLoaded && ticks % TICKS_TO_READ == 0) {
+      readByLease();
+    }
+  }
+
+  /* A start may find nobody to join while a fault lasts; a service would be started again. */
+  private void watch(String id, CompletableFuture<KvNode> node) {
+    if (!saboteur.isUp(id) || !node.isDone()) {
+      return;
+    }
+    Throwable failure =
+        node.handle((started, e) -> e == null ? started.failure().orElse(null) : e.getCause())
+            .join();
+    if (failure instanceof UnavailableException) {
+      start(id);
+    } else if (failure != null && !isRemoval(id, failure)) {
+      broken.add(id + " has stopped: " + failure);
+    }
+  }
+
+  private boolean isRemoval(String id, Throwable failure) {
+    return procedure == Procedure.REPLACEMENT
+        && id.equals("n3")
+        && String.valueOf(failure.getMessage()).contains("was removed");
+  }
+
+  // ---- the load ------------------------------------------------------------------------------
+
+  private void writeAt(KvNode node) {
+    int key = keys.incrementAndGet();
+    var unused =
+        call(() -> node.kv().putAsync(bytes("k" + key), new byte[1]))
+            .whenComplete(
+                (commit, error) -> {
+                  if (error == null && isHeard(node)) {
+                    acknowledged.add(key);
+                    readByLease();
+                  }
+                  isWriting.set(false);
+                });
+  }
+
+  private void readByLease() {
+    int key = acknowledged.get(acknowledged.size() - 1);
+    running()
+        .filter(KvNode::isLeader)
+        .forEach(
+            node -> {
+              var unused =
+                  call(() -> node.kv().getAsync(bytes("k" + key), ReadOptions.lease()))
+                      .thenAccept(
+                          value -> {
+                            if (value == null && isHeard(node)) {
+                              broken.add("a lease read at " + node.id() + " misses write " + key);
+                            }
+                          });
+            });
+  }
+
+  private static <T extends @Nullable Object> CompletableFuture<T> call(
+      Supplier<CompletableFuture<T>> call) {
+    try {
+      return call.get();
+    } catch (KvException closing) {
+      return CompletableFuture.failedFuture(closing);
+    }
+  }
+
+  /* A node goes on in this process for a moment after its crash. What it says then is void. */
+  private boolean isHeard(KvNode node) {
+    record.catchUp();
+    return saboteur.isUp(node.id()) && node.equals(started(node.id()));
+  }
+
+  // ---- the nodes -----------------------------------------------------------------------------
+
+  private LiveRecord.Folder disk(String id) {
+    return Objects.requireNonNull(disks.get(id));
+  }
+
+  private @Nullable KvNode started(String id) {
+    CompletableFuture<KvNode> node = nodes.get(id);
+    return node == null || node.isCompletedExceptionally() ? null : node.getNow(null);
+  }
+
+  private Stream<KvNode> running() {
+    return nodes.keySet().stream()
+        .filter(saboteur::isUp)
+        .map(this::started)
+        .filter(Objects::nonNull);
+  }
+
+  private @Nullable KvNode leader() {
+    String id = witness.leader();
+    return id == null || !saboteur.isUp(id) ? null : started(id);
+  }
+
+  private Map<String, String> states() {
+    Map<String, String> states = new TreeMap<>();
+    running().forEach(node -> states.put(node.id(), node.leader() + ", " + node.ready().reason()));
+    return states;
+  }
+
+  private CompletableFuture<?> close(String id) {
+    CompletableFuture<?> closed =
+        Objects.requireNonNull(nodes.remove(id))
+            .thenAcceptAsync(KvNode::close, ASIDE)
+            .exceptionally(failedToStart -> null);
+    closing.add(closed);
+    return closed;
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+
+  @Override
+  public void close() {
+    hasEnded = true;
+    saboteur.end();
+    for (String id : List.copyOf(nodes.keySet())) {
+      var unused = close(id);
+    }
+    closing.forEach(CompletableFuture::join);
+    disks.values().forEach(LiveRecord.Folder::close);
+    try {
+      for (LiveRecord.Folder disk : disks.values()) {
+        DurableFiles.deleteTree(disk.path());
+      }
+      DurableFiles.deleteTree(folder);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
