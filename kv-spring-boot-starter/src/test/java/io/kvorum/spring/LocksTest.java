@@ -137,9 +137,10 @@ class LocksTest {
   @Test
   @DisabledIfSystemProperty(named = "expected.spring.boot", matches = "3\\..*")
   void anExpiredLockLeavesNoHold() {
-    DistributedLock lock = (DistributedLock) registry.obtain("job");
-    assertThatThrownBy(() -> lock.lock(Duration.ZERO)).isInstanceOf(InvalidArgumentException.class);
-    lock.lock(Duration.ofMillis(1));
+    Lock lock = registry.obtain("job"); // a lambda must not capture a type that Boot 3 lacks
+    assertThatThrownBy(() -> ((DistributedLock) lock).lock(Duration.ZERO))
+        .isInstanceOf(InvalidArgumentException.class);
+    ((DistributedLock) lock).lock(Duration.ofMillis(1));
     await().until(() -> registry.size() == 0);
     assertThat(rival.tryLock("job")).isNotNull();
   }
