@@ -96,6 +96,7 @@ public final class KvorumSessionRepository
   private volatile ConversionService javaSerialization;
   private volatile @Nullable ConversionService conversion;
   private volatile @Nullable Integer format;
+  private volatile boolean hasCleanUpFailed; // is logged once
 
   /** Sessions in this store, below {@code kvorum.session/}. It need not have a leader yet. */
   public KvorumSessionRepository(ReplicatedKv kv) {
@@ -299,11 +300,13 @@ public final class KvorumSessionRepository
   void cleanUp() {
     try {
       split.cleanUp(now());
+      hasCleanUpFailed = false;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | RuntimeException e) {
-      if (RequestOutage.in(e) == null) {
-        LOG.warn("Expired sessions were not removed; the next round tries again", e);
+      if (RequestOutage.in(e) == null && !hasCleanUpFailed) {
+        hasCleanUpFailed = true;
+        LOG.warn("Expired sessions were not removed; each round tries again", e);
       }
     }
   }
