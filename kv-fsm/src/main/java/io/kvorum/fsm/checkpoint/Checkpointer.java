@@ -265,12 +265,20 @@ public final class Checkpointer {
     CompletableFuture<LogPosition> taken = new CompletableFuture<>();
     AtomicReference<String> why = new AtomicReference<>("it is not finished");
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    CompletableFuture.delayedExecutor(timeoutMillis, TimeUnit.MILLISECONDS)
-        .execute(
-            () ->
-                taken.completeExceptionally(
-                    new UnavailableException(
-                        "no checkpoint was taken within " + timeoutMillis + " ms: " + why, null)));
+    Thread timer = // that of CompletableFuture would keep the class loader of an application
+        new Thread(
+            () -> {
+              while (!taken.isDone() && end - System.nanoTime() > 0) {
+                LockSupport.parkNanos(end - System.nanoTime());
+              }
+              taken.completeExceptionally(
+                  new UnavailableException(
+                      "no checkpoint was taken within " + timeoutMillis + " ms: " + why, null));
+            },
+            "kvorum-checkpoint-timeout");
+    timer.setDaemon(true);
+    var unused = taken.whenComplete((position, error) -> LockSupport.unpark(timer));
+    timer.start();
     Thread taker =
         new Thread(
             () -> {

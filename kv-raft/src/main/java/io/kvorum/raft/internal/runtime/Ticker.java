@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.runtime;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -26,13 +27,14 @@ public interface Ticker {
         @Override
         public <T> CompletableFuture<T> orTimeout(
             CompletableFuture<T> future, long time, TimeUnit unit) {
-          return future.orTimeout(time, unit);
+          return Timeouts.unlessDone(
+              future, time, unit, () -> future.completeExceptionally(new TimeoutException()));
         }
 
         @Override
         public <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
             CompletableFuture<T> future, T value, long time, TimeUnit unit) {
-          return future.completeOnTimeout(value, time, unit);
+          return Timeouts.unlessDone(future, time, unit, () -> future.complete(value));
         }
 
         @Override

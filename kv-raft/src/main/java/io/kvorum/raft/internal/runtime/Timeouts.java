@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.runtime;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The timer of {@link Ticker#SYSTEM}. Its thread ends when it is idle. That of CompletableFuture
+ * never ends, and keeps the class loader of its first caller, so a server could not unload an
+ * application.
+ */
+final class Timeouts {
+
+  private static final long IDLE_SECONDS = 5;
+  private static final ScheduledThreadPoolExecutor TIMER =
+      new ScheduledThreadPoolExecutor(1, task -> Threads.create("kvorum-timeouts", task));
+
+  static {
+    TIMER.setRemoveOnCancelPolicy(true);
+    TIMER.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+    TIMER.allowCoreThreadTimeOut(true);
+  }
+
+  private Timeouts() {}
+
+  /** Runs the action after a time, unless the future is done before. Returns the future. */
+  static <T extends @Nullable Object> CompletableFuture<T> unlessDone(
+      CompletableFuture<T> future, long time, TimeUnit unit, Runnable action) {
+    if (!future.isDone()) {
+      Future<?> alarm = TIMER.schedule(action, time, unit);
+      var unused = future.handle((result, error) -> alarm.cancel(false));
+    }
+    return future;
+  }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import io.kvorum.api.lock.Lease;
+import java.io.File;
+import java.lang.ref.WeakReference;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A server can unload an application that has closed its node. */
+final class UndeployTest {
+
+  @Test
+  @Tag("slow")
+  void nothingStartsTheTimerOfCompletableFuture() {
+    noClasses()
+        .should()
+        .callMethodWhere(
+            target(nameMatching("orTimeout|completeOnTimeout|delayedExecutor"))
+                .and(target(owner(assignableTo(CompletableFuture.class)))))
+        .because("its thread keeps the class loader of its first caller")
+        .check(
+            new ClassFileImporter()
+                .withImportOption(new ImportOption.DoNotIncludeTests())
+                .importPackages("io.kvorum"));
+  }
+
+  /* In a process of its own, where no thread of the JDK has started yet. Idle threads last a minute. */
+  @Test
+  @Tag("nightly")
+  void theClassLoaderIsCollected(@TempDir Path dir) throws Exception {
+    Path log = dir.resolve("log");
+    Process server =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                Server.class.getName(),
+                dir.resolve("data").toString())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+    try {
+      assertThat(server.waitFor(5, TimeUnit.MINUTES)).as("collected").isTrue();
+      assertThat(server.exitValue()).as(Files.readString(log)).isZero();
+    } finally {
+      server.destroyForcibly();
+    }
+  }
+
+  /** Ends when the loader of the application is collected. */
+  static final class Server {
+
+    private Server() {}
+
+    public static void main(String[] arguments) throws Exception {
+      WeakReference<ClassLoader> application = deployAndUndeploy(arguments[0]);
+      while (!application.refersTo(null)) {
+        System.gc();
+        Thread.sleep(1_000);
+      }
+    }
+
+    private static WeakReference<ClassLoader> deployAndUndeploy(String dir) throws Exception {
+      List<URL> urls = new ArrayList<>();
+      for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+        urls.add(Path.of(entry).toUri().toURL());
+      }
+      ClassLoader loader =
+          new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+      Class<?> application = loader.loadClass(Application.class.getName());
+      FutureTask<Object> run =
+          new FutureTask<>(() -> application.getMethod("run", String.class).invoke(null, dir));
+      Thread thread = new Thread(run);
+      thread.setContextClassLoader(loader);
+      thread.start();
+      run.get();
+      return new WeakReference<>(loader);
+    }
+  }
+
+  /** Has its own copy of all classes. */
+  public static final class Application {
+
+    private Application() {}
+
+    public static void run(String dir) {
+      try (KvNode node = KvNode.open(Path.of(dir));
+          Lease lease = Lease.open(node.kv(), Lease.LONGEST)) {
+        lease.lockAsync("job", Duration.ofMinutes(1)).join().close();
+        node.checkpoint(Duration.ofHours(1));
+      }
+    }
+  }
+}
