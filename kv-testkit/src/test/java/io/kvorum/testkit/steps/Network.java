@@ -46,6 +46,11 @@ final class Network {
     /** A message has left its sender. The result is asked until it lets the message arrive. */
     BooleanSupplier sent(Message message);
 
+    /** Whether a request is not sent at all, so that its call fails at once. */
+    default boolean refuses(Message request) {
+      return false;
+    }
+
     /** It arrives now. */
     default void arrives(Message message) {}
   }
@@ -108,10 +113,16 @@ final class Network {
 
   /* One direction of a call. */
   private static final class Stream {
+    private final Runnable reset;
+
     // guarded by this
     private final Queue<Delivery> held = new ArrayDeque<>();
     private boolean isDelivering;
     private boolean isBroken;
+
+    Stream(Runnable reset) {
+      this.reset = reset;
+    }
 
     void send(BooleanSupplier mayArrive, Runnable arrive) {
       synchronized (this) {
@@ -146,8 +157,8 @@ final class Network {
       for (Delivery next = next(); next != null; next = next()) {
         try {
           next.arrive().run();
-        } catch (IllegalStateException closed) {
-          breakOff(); // gRPC refuses to write to a call that its caller has cancelled
+        } catch (RuntimeException e) {
+          reset.run(); // as gRPC does
         }
       }
     }
@@ -166,8 +177,8 @@ final class Network {
   private final class Call<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final @Nullable String caller; // Ratis's calls name it in their messages
     private final String callee;
-    private final Stream requests = new Stream();
-    private final Stream answers = new Stream();
+    private final Stream requests = new Stream(this::reset);
+    private final Stream answers = new Stream(this::reset);
     private final Map<Long, Object> unanswered = new ConcurrentHashMap<>();
     private volatile @Nullable Connection connection;
     private boolean isClosed; // guarded by this
@@ -182,7 +193,12 @@ final class Network {
       return new Listener<>() {
         @Override
         public void onMessage(Q request) {
-          pass(requests, request(request), () -> node.onMessage(request));
+          Message message = request(request);
+          if (message != null && rules.refuses(message)) {
+            reset();
+          } else {
+            pass(requests, message, () -> node.onMessage(request));
+          }
         }
 
         @Override

@@ -50,6 +50,7 @@ final class Saboteur implements Network.Rules {
   private volatile @Nullable String cut;
   private volatile @Nullable Connection stalled;
   private volatile boolean hasStruck;
+  private volatile boolean hasEnded;
   private volatile long struckNanos;
   private volatile int crashMoment;
 
@@ -147,9 +148,8 @@ final class Saboteur implements Network.Rules {
   /** Lets all nodes close without a wait. */
   void end() {
     steps = null;
-    heal();
+    hasEnded = true;
     network.reset(connection -> true);
-    down.clear();
   }
 
   // ---- the steps -----------------------------------------------------------------------------
@@ -178,11 +178,7 @@ final class Saboteur implements Network.Rules {
   public BooleanSupplier sent(Message message) {
     record.catchUp();
     Steps now = steps;
-    if (message.body() instanceof RequestVoteRequestProto vote
-        && vote.getPreVote()
-        && !mayStand(message.from())) {
-      return () -> mayStand(message.from()) && isOpen(message);
-    } else if (now == null || hasStruck || !isOpen(message)) {
+    if (now == null || hasStruck || !isOpen(message)) {
       return () -> isOpen(message);
     }
     String subject = message.isAnswer() ? null : now.subject(message.body());
@@ -205,9 +201,15 @@ final class Saboteur implements Network.Rules {
     witness.hears(message);
   }
 
-  private boolean mayStand(String replica) {
+  @Override
+  public boolean refuses(Message request) {
+    if (hasEnded || !isUp(request.from()) || refusing.contains(request.to())) {
+      return true;
+    }
     String only = candidate;
-    return hasStruck || only == null || only.equals(replica);
+    return request.body() instanceof RequestVoteRequestProto vote
+        && vote.getPreVote()
+        && !(hasStruck || only == null || only.equals(request.from()));
   }
 
   private boolean isOpen(Message message) {

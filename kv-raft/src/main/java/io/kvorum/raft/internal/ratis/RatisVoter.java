@@ -128,16 +128,19 @@ public final class RatisVoter implements RaftVoter {
     if (term <= durableTerm() && server.term() == durableTerm()) {
       return;
     }
-    CompletableFuture<?> oldRole = CompletableFuture.completedFuture(null);
+    CompletableFuture<?> appenders = CompletableFuture.completedFuture(null);
     synchronized (division) {
       checkAlive();
       if (term > server.term()) {
-        oldRole = election.follow(term, false, "leader of a later term");
+        boolean leads = server.isElected();
+        CompletableFuture<?> oldRole = election.follow(term, false, "leader of a later term");
+        appenders = leads ? oldRole : appenders;
         store(election::writeTermAndVote);
       }
       syncTermAndVote();
     }
-    var unused = oldRole.join(); // not under the monitor, which its threads may wait for
+    // They must end before the log is cut. Not under the monitor, which they may wait for.
+    var unused = appenders.join();
   }
 
   @Override
@@ -145,7 +148,6 @@ public final class RatisVoter implements RaftVoter {
     RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
     TermIndex itsLast = TermIndex.valueOf(request.getCandidateLastEntry());
     long term = request.getCandidateTerm();
-    CompletableFuture<?> oldRole = CompletableFuture.completedFuture(null);
     RequestVoteReplyProto reply;
     synchronized (division) {
       checkAlive();
@@ -157,7 +159,8 @@ public final class RatisVoter implements RaftVoter {
       } else if (isOpen(term, candidate)
           // A replica that was removed must not depose the leader.
           && (hasAll || otherVoters().contains(candidate.toString()))) {
-        oldRole = election.follow(term, true, "candidate " + candidate);
+        // An election of its own may need a timeout to end. The answer does not wait for that.
+        var unused = election.follow(term, true, "candidate " + candidate);
         grants = hasAll;
         if (grants) {
           election.grantVote(candidate);
@@ -174,7 +177,6 @@ public final class RatisVoter implements RaftVoter {
         term,
         candidate,
         reply.getServerReply().getSuccess() ? "granted" : "refused");
-    var unused = oldRole.join();
     return reply;
   }
 
