@@ -12,16 +12,22 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A procedure of Raft, as a script for a group in which n1 leads n2 and n3. In its variant with a
- * dead voter, that one is gone for good before the procedure begins.
+ * dead voter, that one is gone before the procedure begins. It returns only if the leader crashes.
  */
 enum Procedure {
 
-  /** n2 takes over. If n1 is not dead, its Raft connections stall and its others work. */
+  /** n2 takes over. If n1 is not dead, its Raft connections stall, and it can still ask n3. */
   ELECTION("n1", three()) {
+    /* Neither the leader nor the voter is to give up before the election is over. */
+    @Override
+    KvNode.Builder settings(String id, KvNode.Builder node) {
+      return id.equals("n2") ? node : node.electionTimeout(Trial.ELECTION_MIN, Duration.ofMillis(1_500));
+    }
+
     @Override
     void begin(Trial trial) {
       trial.onlyCandidate("n2");
-      trial.stallAppendsOf("n1");
+      trial.stallRaftOf("n1");
     }
 
     @Override
@@ -58,7 +64,7 @@ enum Procedure {
   /** The placement loop makes the learner n4 a voter. It has restarted as a learner before. */
   PROMOTION("n3", three(), four()) {
     @Override
-    KvNode.Builder settings(KvNode.Builder node) {
+    KvNode.Builder settings(String id, KvNode.Builder node) {
       return node.replicas(4);
     }
 
@@ -113,7 +119,7 @@ enum Procedure {
   /** The drained n3 becomes a learner. The steps up to the vote of n4 are those of a promotion. */
   DRAIN("n3", four(), Set.of("n1", "n2", "n4")) {
     @Override
-    KvNode.Builder settings(KvNode.Builder node) {
+    KvNode.Builder settings(String id, KvNode.Builder node) {
       return node.replicas(3);
     }
 
@@ -149,7 +155,7 @@ enum Procedure {
   /** n3 returns after the log was purged, and is sent a checkpoint. */
   INSTALL("n2", three()) {
     @Override
-    KvNode.Builder settings(KvNode.Builder node) {
+    KvNode.Builder settings(String id, KvNode.Builder node) {
       return node.checkpointEvery(40);
     }
 
@@ -231,7 +237,7 @@ enum Procedure {
     return voters.get(1);
   }
 
-  KvNode.Builder settings(KvNode.Builder node) {
+  KvNode.Builder settings(String id, KvNode.Builder node) {
     return node;
   }
 

@@ -35,11 +35,15 @@ final class Saboteur implements Network.Rules {
   /* The same request to other replicas waits so long, so that the step is the first of its kind. */
   private static final long HEAD_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final Case plan;
+  /* An answer that is a step waits so long, so that a read falls between it and the next step. */
+ private static final long READ_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+ private final Case plan;
   private final LiveRecord record;
   private final Witness witness;
   private final ToIntFunction<String> moments;
-  private final Network network = new Network(this);
+  private final Runnable read;
+ private final Network network = new Network(this);
   private final Set<String> down = ConcurrentHashMap.newKeySet();
   private final Set<String> refusing =
       ConcurrentHashMap.newKeySet(); // down, and their hosts say so
@@ -49,15 +53,18 @@ final class Saboteur implements Network.Rules {
   private volatile @Nullable String deposed;
   private volatile @Nullable String cut;
   private volatile @Nullable Connection stalled;
-  private volatile boolean hasStruck;
+  private volatile boolean isArmed;
+ private volatile boolean hasStruck;
   private volatile boolean hasEnded;
   private volatile long struckNanos;
   private volatile int crashMoment;
 
   /**
    * @param moments tells the present moment of a replica's disk
+   * @param read reads by lease, without waiting
    */
-  Saboteur(Case plan, LiveRecord record, Witness witness, ToIntFunction<String> moments) {
+  Saboteur(Case plan, LiveRecord record, Witness witness, ToIntFunction<String> moments, Runnable read) {
+ this.read = read;
     this.plan = plan;
     this.record = record;
     this.witness = witness;
@@ -87,23 +94,24 @@ final class Saboteur implements Network.Rules {
     candidate = id;
   }
 
-  void stallAppendsOf(String id) {
+  /** Stalls the Raft connections of a leader, and all that it has with n2. */
+ void stallRaftOf(String id) {
     deposed = id;
   }
 
   /** Watches the steps from now on. */
   void arm(long firstIndex) {
     record.catchUp();
-    steps = new Steps(firstIndex);
+    isArmed = true;
+ steps = new Steps(firstIndex);
   }
 
   /** Strikes no more, and returns the steps that it has seen. */
-  synchronized List<String> disarm() {
-    List<String> seen = Objects.requireNonNull(steps).seen();
-    steps = null;
-    candidate = null;
-    return seen;
-  }
+ synchronized List<String> disarm() {
+ isArmed = false;
+ candidate = null;
+ return Objects.requireNonNull(steps).seen();
+ }
 
   boolean hasStruck() {
     return hasStruck;
@@ -178,8 +186,12 @@ final class Saboteur implements Network.Rules {
   public BooleanSupplier sent(Message message) {
     record.catchUp();
     Steps now = steps;
-    if (now == null || hasStruck || !isOpen(message)) {
+    if (now == null || !isOpen(message)) {
       return () -> isOpen(message);
+    }
+    boolean reads = message.isAnswer() && now.subject(message.request()) != null;
+    if (reads) {
+      POOL.execute(read);
     }
     String subject = message.isAnswer() ? null : now.subject(message.body());
     if (strikeAt(now.of(message), message.connection())) {
@@ -188,11 +200,10 @@ final class Saboteur implements Network.Rules {
           ? () -> true
           : () -> isOpen(message);
     }
-    boolean waits =
-        subject != null
+    boolean waits = subject != null && !hasStruck
             && plan.step().contains(" " + subject)
             && !plan.step().startsWith(message.to());
-    long due = System.nanoTime() + (waits ? HEAD_START_NANOS : 0);
+    long due = System.nanoTime() + (waits ? HEAD_START_NANOS : reads ? READ_NANOS : 0);
     return () -> System.nanoTime() - due >= 0 && isOpen(message);
   }
 
@@ -215,17 +226,16 @@ final class Saboteur implements Network.Rules {
   private boolean isOpen(Message message) {
     Connection connection = message.connection();
     String isolated = cut;
-    return isUp(connection.caller())
+ String old = deposed;
+ return isUp(connection.caller())
         && isUp(connection.callee())
         && !(isolated != null && connection.joins(isolated))
         && !connection.equals(stalled)
-        && !(connection.caller().equals(deposed)
-            && (message.isAnswer() ? message.request() : message.body())
-                instanceof AppendEntriesRequestProto);
-  }
+        && !(old != null && connection.joins(old) && (connection.lane() != Lane.CALLS || connection.joins("n2")));
+}
 
   private synchronized boolean strikeAt(@Nullable String step, @Nullable Connection carrier) {
-    if (steps == null || hasStruck || !plan.step().equals(step)) {
+    if (!isArmed || hasStruck || !plan.step().equals(step)) {
       return false;
     }
     String victim = plan.victim();

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs one {@link Case} on real nodes, in a process whose files are recorded, and judges it. */
 final class Trial implements AutoCloseable {
 
-  private static final Duration ELECTION_MIN = Duration.ofMillis(300);
+  static final Duration ELECTION_MIN = Duration.ofMillis(300);
   private static final Duration ELECTION_MAX = Duration.ofMillis(500);
   private static final Duration PATIENCE = Duration.ofSeconds(45);
   private static final Duration CALL = Duration.ofSeconds(2);
@@ -81,7 +81,7 @@ final class Trial implements AutoCloseable {
     this.record = record;
     this.folder = Files.createDirectory(folder);
     this.witness = new Witness(procedure::alwaysVotes, broken::add);
-    this.saboteur = new Saboteur(plan, record, witness, id -> disk(id).now());
+    this.saboteur = new Saboteur(plan, record, witness, id -> disk(id).now(), this::readByLease);
     for (String id : procedure.replicas()) {
       disks.put(id, record.create(folder.getFileName() + "-" + id, saboteur.listenerOf(id)));
       directories.put(id, disk(id).path().resolve("data"));
@@ -129,6 +129,11 @@ final class Trial implements AutoCloseable {
     String victim = plan.victim();
     boolean crashes = plan.fault() == Fault.RESTART || plan.fault() == Fault.POWER;
     CompletableFuture<?> closed = crashes ? close(victim) : CompletableFuture.completedFuture(null);
+    if (crashes && plan.hasDeadVoter() && victim.equals("n1") && procedure.alwaysVotes(procedure.deadVoter)) {
+      // The majority is then one with a voter that has missed the whole procedure.
+      until("the end of the dead voter", () -> closing.stream().allMatch(CompletableFuture::isDone));
+      start(procedure.deadVoter);
+    }
     Set<String> unharmed = new HashSet<>(nodes.keySet());
     if (saboteur.harmed().stream()
         .allMatch(
@@ -188,8 +193,8 @@ final class Trial implements AutoCloseable {
     saboteur.onlyCandidate(id);
   }
 
-  void stallAppendsOf(String id) {
-    saboteur.stallAppendsOf(id);
+  void stallRaftOf(String id) {
+    saboteur.stallRaftOf(id);
   }
 
   String address(String id) {
@@ -225,7 +230,7 @@ final class Trial implements AutoCloseable {
     } else {
       node.group("n1=" + address("n1") + ",n2=" + address("n2") + ",n3=" + address("n3"));
     }
-    saboteur.comesUp(id, procedure.settings(node));
+    saboteur.comesUp(id, procedure.settings(id, node));
     nodes.put(id, CompletableFuture.supplyAsync(node::start, ASIDE));
   }
 
@@ -234,7 +239,7 @@ final class Trial implements AutoCloseable {
     if (runs(id)) {
       saboteur.goesDown(id);
       CompletableFuture<?> closed = close(id);
-      if (!plan.hasDeadVoter() || !id.equals(procedure.deadVoter)) { // that one never returns
+      if (!plan.hasDeadVoter() || !id.equals(procedure.deadVoter)) { // that one can take its time
         until("the end of " + id, closed::isDone);
       }
     }
