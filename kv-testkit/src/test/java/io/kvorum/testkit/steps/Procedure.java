@@ -21,7 +21,9 @@ enum Procedure {
     /* Neither the leader nor the voter is to give up before the election is over. */
     @Override
     KvNode.Builder settings(String id, KvNode.Builder node) {
-      return id.equals("n2") ? node : node.electionTimeout(Trial.ELECTION_MIN, Duration.ofMillis(1_500));
+      return id.equals("n2")
+          ? node
+          : node.electionTimeout(Trial.ELECTION_MIN, Duration.ofMillis(1_500));
     }
 
     @Override

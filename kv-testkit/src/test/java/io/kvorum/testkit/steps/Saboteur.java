@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.jspecify.annotations.Nullable;
 
@@ -36,14 +35,14 @@ final class Saboteur implements Network.Rules {
   private static final long HEAD_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /* An answer that is a step waits so long, so that a read falls between it and the next step. */
- private static final long READ_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long READ_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
- private final Case plan;
+  private final Case plan;
   private final LiveRecord record;
   private final Witness witness;
   private final ToIntFunction<String> moments;
   private final Runnable read;
- private final Network network = new Network(this);
+  private final Network network = new Network(this);
   private final Set<String> down = ConcurrentHashMap.newKeySet();
   private final Set<String> refusing =
       ConcurrentHashMap.newKeySet(); // down, and their hosts say so
@@ -54,7 +53,7 @@ final class Saboteur implements Network.Rules {
   private volatile @Nullable String cut;
   private volatile @Nullable Connection stalled;
   private volatile boolean isArmed;
- private volatile boolean hasStruck;
+  private volatile boolean hasStruck;
   private volatile boolean hasEnded;
   private volatile long struckNanos;
   private volatile int crashMoment;
@@ -63,8 +62,9 @@ final class Saboteur implements Network.Rules {
    * @param moments tells the present moment of a replica's disk
    * @param read reads by lease, without waiting
    */
-  Saboteur(Case plan, LiveRecord record, Witness witness, ToIntFunction<String> moments, Runnable read) {
- this.read = read;
+  Saboteur(
+      Case plan, LiveRecord record, Witness witness, ToIntFunction<String> moments, Runnable read) {
+    this.read = read;
     this.plan = plan;
     this.record = record;
     this.witness = witness;
@@ -95,7 +95,7 @@ final class Saboteur implements Network.Rules {
   }
 
   /** Stalls the Raft connections of a leader, and all that it has with n2. */
- void stallRaftOf(String id) {
+  void stallRaftOf(String id) {
     deposed = id;
   }
 
@@ -103,15 +103,15 @@ final class Saboteur implements Network.Rules {
   void arm(long firstIndex) {
     record.catchUp();
     isArmed = true;
- steps = new Steps(firstIndex);
+    steps = new Steps(firstIndex);
   }
 
   /** Strikes no more, and returns the steps that it has seen. */
- synchronized List<String> disarm() {
- isArmed = false;
- candidate = null;
- return Objects.requireNonNull(steps).seen();
- }
+  synchronized List<String> disarm() {
+    isArmed = false;
+    candidate = null;
+    return Objects.requireNonNull(steps).seen();
+  }
 
   boolean hasStruck() {
     return hasStruck;
@@ -200,7 +200,9 @@ final class Saboteur implements Network.Rules {
           ? () -> true
           : () -> isOpen(message);
     }
-    boolean waits = subject != null && !hasStruck
+    boolean waits =
+        subject != null
+            && !hasStruck
             && plan.step().contains(" " + subject)
             && !plan.step().startsWith(message.to());
     long due = System.nanoTime() + (waits ? HEAD_START_NANOS : reads ? READ_NANOS : 0);
@@ -226,13 +228,15 @@ final class Saboteur implements Network.Rules {
   private boolean isOpen(Message message) {
     Connection connection = message.connection();
     String isolated = cut;
- String old = deposed;
- return isUp(connection.caller())
+    String old = deposed;
+    return isUp(connection.caller())
         && isUp(connection.callee())
         && !(isolated != null && connection.joins(isolated))
         && !connection.equals(stalled)
-        && !(old != null && connection.joins(old) && (connection.lane() != Lane.CALLS || connection.joins("n2")));
-}
+        && !(old != null
+            && connection.joins(old)
+            && (connection.lane() != Lane.CALLS || connection.joins("n2")));
+  }
 
   private synchronized boolean strikeAt(@Nullable String step, @Nullable Connection carrier) {
     if (!isArmed || hasStruck || !plan.step().equals(step)) {

@@ -129,9 +129,13 @@ final class Trial implements AutoCloseable {
     String victim = plan.victim();
     boolean crashes = plan.fault() == Fault.RESTART || plan.fault() == Fault.POWER;
     CompletableFuture<?> closed = crashes ? close(victim) : CompletableFuture.completedFuture(null);
-    if (crashes && plan.hasDeadVoter() && victim.equals("n1") && procedure.alwaysVotes(procedure.deadVoter)) {
+    if (crashes
+        && plan.hasDeadVoter()
+        && victim.equals("n1")
+        && procedure.alwaysVotes(procedure.deadVoter)) {
       // The majority is then one with a voter that has missed the whole procedure.
-      until("the end of the dead voter", () -> closing.stream().allMatch(CompletableFuture::isDone));
+      until(
+          "the end of the dead voter", () -> closing.stream().allMatch(CompletableFuture::isDone));
       start(procedure.deadVoter);
     }
     Set<String> unharmed = new HashSet<>(nodes.keySet());

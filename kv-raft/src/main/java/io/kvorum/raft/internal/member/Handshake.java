@@ -117,12 +117,16 @@ public final class Handshake {
   /*
    * Members change one at a time, and a replica that was away may know only the old ones. But two
    * groups of which neither contains the other, and that share nobody but the one that is asked,
-   * are two groups in which one address stands by mistake.
+   * are two groups in which one address stands by mistake. A greeting that names only the one that
+   * is asked makes no claim about the others.
    */
   private static boolean areStrangers(Set<String> own, Set<String> others) {
     Set<String> shared = new TreeSet<>(own);
     shared.retainAll(others);
-    return shared.size() < 2 && !own.containsAll(others) && !others.containsAll(own);
+    return others.size() > 1
+        && shared.size() < 2
+        && !own.containsAll(others)
+        && !others.containsAll(own);
   }
 
   /**

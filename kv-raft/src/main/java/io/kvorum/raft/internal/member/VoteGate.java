@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li><b>V1.</b> A term or vote is durable before a message tells of it.
  *   <li><b>V2.</b> While a promise to a leader lasts, the replica gives no vote and asks for none,
- *       unless that leader has stepped down. Lease reads rest on this. A start counts as a promise
- *       of the longest kind, because the promises before it are forgotten.
+ *       unless that leader has stepped down or a later one is known. Lease reads rest on this. A
+ *       start counts as a promise of the longest kind, because the promises before it are
+ *       forgotten.
  *   <li><b>V3.</b> A replica that {@link VotingEligibility} allows to vote answers every candidate,
  *       whatever its own log says of the members. It stands as soon as its log makes it a voter.
  *   <li><b>V4.</b> Any other replica stays a follower. Its election timer is held.
@@ -67,6 +68,7 @@ public final class VoteGate {
 
   // Guarded by this. The network's threads take that lock, so nothing blocks under it.
   private long promisedUntilNanos;
+  private volatile long promisedTerm; // the leader of this term has the promise
   private int votesUnderWay;
 
   /**
@@ -85,6 +87,7 @@ public final class VoteGate {
     this.longestPromiseNanos = longestPromise.toNanos();
 
     this.hasJustStarted = voter.durableTerm() > 0 && !voter.otherVoters().isEmpty();
+    this.promisedTerm = voter.durableTerm();
     this.promisedUntilNanos = now() + (hasJustStarted ? longestPromiseNanos : 0);
     eligibility.onChange(this::updateTimer);
     updateTimer();
@@ -134,7 +137,20 @@ public final class VoteGate {
       return false;
     }
     voter.enterTerm(term);
+    noteLeaderOf(term);
     return true;
+  }
+
+  /* A later leader was elected only after the lease of the earlier one had ended. */
+  private void noteLeaderOf(long term) {
+    if (term > promisedTerm) {
+      synchronized (this) {
+        if (term > promisedTerm) {
+          promisedUntilNanos = now();
+          promisedTerm = term;
+        }
+      }
+    }
   }
 
   /** Holds or releases the election timer. To be called when the log has changed. */
@@ -251,6 +267,7 @@ public final class VoteGate {
   /** To be called before this replica sends a message as the leader. */
   void lead() throws IOException {
     voter.syncTermAndVote(); // a lone voter has asked nobody
+    noteLeaderOf(voter.durableTerm());
   }
 
   private synchronized long promisedNanos() {

@@ -55,6 +55,9 @@ import org.slf4j.LoggerFactory;
  * holds its last one holds all of them; so they are committed here, and Ratis answers that the
  * checkpoint is installed.
  *
+ * <p>Ratis also takes the members from a part that it refuses. So a late part of a deposed leader
+ * reaches it without them.
+ *
  * <p>Each group has a turn of its own, so that one whose disk is slow holds up no other. What is
  * for a group that is not here goes to Ratis, which refuses it.
  *
@@ -64,6 +67,9 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
 
   /** What there is to know of the log that is appended to. */
   public interface Log {
+
+    /** The term of its replica. */
+    long term();
 
     /** Index of the last entry it holds, fsynced or not. */
     long lastIndex();
@@ -179,7 +185,7 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
               turn.parts.beforePart(
                   chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
             }
-            super.onMessage(message);
+            super.onMessage(withoutOldMembers(message, turn.log));
           }
         } finally {
           turn.lock.unlock();
@@ -194,6 +200,16 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
             ? append.getServerRequest()
             : message instanceof InstallSnapshotRequestProto part ? part.getServerRequest() : null;
     return request == null ? null : turns.get(request.getRaftGroupId().getId());
+  }
+
+  /* Under the turn's lock: no entry of a later leader comes between this look and Ratis's work. */
+  @SuppressWarnings("unchecked") // a part stays a part
+  private static <Q> Q withoutOldMembers(Q message, @Nullable Log current) {
+    return message instanceof InstallSnapshotRequestProto part
+            && current != null
+            && part.getLeaderTerm() < current.term()
+        ? (Q) part.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
+        : message;
   }
 
   private static boolean changesTheLog(Object message) {

@@ -122,6 +122,7 @@ public final class GroupServer implements AppendsInTurn.Log {
   }
 
   /** The term, which may not be durable yet. */
+  @Override
   public long term() {
     return division.getInfo().getCurrentTerm();
   }

@@ -86,6 +86,12 @@ class HandshakeTest {
     assertThat(started().knows("n4")).isTrue();
   }
 
+  /** Its vote may be needed when it has been promoted and does not know that yet. */
+  @Test
+  void aReplicaThatIsNoVoterOfItsOwnLogAnswersAGreetingThatNamesOnlyItself() throws IOException {
+    assertThat(started().answer(greeting("n2", "n4"))).isInstanceOf(PeerAnswer.Acquainted.class);
+  }
+
   @Test
   void aReplicaOfAnotherGroupIsNotListenedTo() throws IOException {
     assertThat(started().answer(greeting("n8", "n1", "n8", "n9")))

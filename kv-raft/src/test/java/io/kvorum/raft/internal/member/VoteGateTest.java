@@ -90,6 +90,19 @@ final class VoteGateTest {
     assertThat(grants(SenderFields.withLeaderSteppedDown(vote("n3", TERM + 1, 0)))).isTrue();
   }
 
+  /** Else a successor could not hand leadership over in its turn. */
+  @Test
+  void aLaterLeaderEndsThePromiseToTheEarlierOne() throws IOException {
+    follow(THREE, LONG);
+    assertThat(gate.promiseTo("n2")).isPositive();
+    assertThat(gate.follows(header("n2", "n1"), TERM, Stream::empty)).isTrue();
+    assertThat(grants(vote("n4", TERM + 2, 0))).as("the same leader").isFalse();
+
+    assertThat(gate.follows(header("n3", "n1"), TERM + 1, Stream::empty)).isTrue();
+
+    assertThat(grants(vote("n4", TERM + 2, 0))).isTrue();
+  }
+
   @Test
   void aPreVoteBeginsNoPromise() throws IOException {
     follow(THREE, Duration.ofMillis(500));

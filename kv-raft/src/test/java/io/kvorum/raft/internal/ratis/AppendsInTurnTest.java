@@ -223,6 +223,23 @@ final class AppendsInTurnTest {
   }
 
   @Test
+  void aLatePartOfADeposedLeaderLeavesTheMembersAlone() throws Exception {
+    start(appends(LONG_MILLIS, NO_PARTS));
+    AppendEntriesReplyProto unused = append().get();
+    LogEntryProto.Builder oldMembers = LogEntryProto.newBuilder().setTerm(TERM - 1);
+    oldMembers.getConfigurationEntryBuilder().addPeers(peer(LEADER).getRaftPeerProto());
+
+    InstallSnapshotReplyProto answer =
+        send(part(TERM - 1, at(TERM - 1, 7)).toBuilder()
+                .setLastRaftConfigurationLogEntryProto(oldMembers)
+                .build())
+            .get();
+
+    assertThat(answer.getResult()).isEqualTo(InstallSnapshotResult.NOT_LEADER);
+    assertThat(server.getDivision(GROUP).getRaftConf().getCurrentPeers()).hasSize(2);
+  }
+
+  @Test
   void aCheckpointOfWhatTheLogHoldsIsNotInstalledOverIt() throws Exception {
     start(appends(LONG_MILLIS, NO_PARTS));
     send(TERM, null, entries(TERM, 0, 5)).get();

@@ -44,6 +44,10 @@ class BrokenStreamsTest {
   }
 
   private record EmptyLog(boolean isAlive) implements AppendsInTurn.Log {
+    @Override
+    public long term() {
+      return 0;
+    }
 
     @Override
     public long lastIndex() {
