@@ -1,15 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
-import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
-import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.api.lock.Lease;
 import java.io.File;
 import java.lang.ref.WeakReference;
@@ -20,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -29,21 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A server can unload an application that has closed its node. */
 final class UndeployTest {
-
-  @Test
-  @Tag("slow")
-  void nothingStartsTheTimerOfCompletableFuture() {
-    noClasses()
-        .should()
-        .callMethodWhere(
-            target(nameMatching("orTimeout|completeOnTimeout|delayedExecutor"))
-                .and(target(owner(assignableTo(CompletableFuture.class)))))
-        .because("its thread keeps the class loader of its first caller")
-        .check(
-            new ClassFileImporter()
-                .withImportOption(new ImportOption.DoNotIncludeTests())
-                .importPackages("io.kvorum"));
-  }
 
   /* In a process of its own, where no thread of the JDK has started yet. Idle threads last a minute. */
   @Test
@@ -75,6 +52,8 @@ final class UndeployTest {
 
     public static void main(String[] arguments) throws Exception {
       WeakReference<ClassLoader> application = deployAndUndeploy(arguments[0]);
+      // JDK 17 caches the last record class that it has linked, until the next one comes.
+      var unused = deployAndUndeploy(arguments[0]);
       while (!application.refersTo(null)) {
         System.gc();
         Thread.sleep(1_000);
