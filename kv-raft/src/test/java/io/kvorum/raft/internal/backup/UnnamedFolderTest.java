@@ -19,12 +19,14 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.zip.CRC32C;
@@ -96,10 +98,11 @@ class UnnamedFolderTest {
   }
 
   @Test
-  void aLogFileOfVersionOneStaysAndIsContinuedByANewOne() throws IOException {
+  void aLogFileOfVersionOneIsContinuedInThatVersionWhileTheGroupHasNoHistory() throws IOException {
     ByteBuffer old = ByteBuffer.allocate(60); // with a torn end
     seal(old.put("KVLOG 1\n".getBytes(US_ASCII)).putLong(2).putLong(100), 0);
     seal(old.putInt(-1).putLong(2).putLong(101), 28);
+    int whole = old.position();
     Files.createDirectory(LogFile.directory(folder));
     Path file = Files.write(LogFile.at(folder, BASE).path(), old.array());
 
@@ -114,7 +117,10 @@ class UnnamedFolderTest {
         log.commit(THEN + i, HistoryName.NONE);
       }
     }
-    assertThat(file).hasBinaryContent(old.array());
+    assertThat(Files.readAllBytes(file)).startsWith(Arrays.copyOf(old.array(), whole));
+    assertThat(DurableFiles.list(LogFile.directory(folder)))
+        .filteredOn(path -> path.getFileName().toString().startsWith("log-"))
+        .containsExactly(file);
     BackupReport report = BackupFolder.verify(folder);
     assertThat(report.problems()).isEmpty();
     assertThat(report.spans()).containsExactly(new BackupReport.Span(THEN, THEN + 2));
