@@ -39,17 +39,16 @@ final class EveryStepTest {
   private static final int CASES_OF_A_PROCESS = 200;
   private static final String ALIVE = "alive: ";
 
-  /** Cases that have found a fault, with the fix taken out or before it was made. */
+  /** Cases that have found a fault, with its fix taken out or before it was made. */
   private static final List<String> SAMPLE =
       List.of(
-          "election | n3 answers the vote of n2 | power n3",
-          "election, dead voter | n3 gets the vote of n2 | power n2",
-          "transfer | n2 gets the order to stand of n1 | stall n2",
-          "join | n4 answers configuration 2 of n1 | power n1",
-          "join, dead voter | n4 syncs configuration 1 | restart n4",
-          "promotion, dead voter | n4 gets configuration 3 of n1 | restart n4",
-          "replacement | n3 answers configuration 1 of n1 | cut n1",
-          "install | n3 answers the last part of n1 | power n3");
+          "election | n3 gets configuration 1 of n2 | power n3",
+          "election | n2 syncs raft-meta | stall n2",
+          "join | n4 syncs configuration 2 | power n1",
+          "join, dead voter | n4 answers configuration 1 of n1 | power n4",
+          "join, dead voter | n4 syncs configuration 2 | power n1",
+          "replacement | n3 syncs configuration 1 | restart n1",
+          "purge | n3 answers the last part of n1 | cut n2");
 
   @TempDir Path folder;
 

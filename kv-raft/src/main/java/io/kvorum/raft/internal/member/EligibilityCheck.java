@@ -292,7 +292,17 @@ public final class EligibilityCheck implements AutoCloseable {
                     address
                         .map(where -> greet(peer, where, greeting))
                         .orElseGet(() -> CompletableFuture.failedFuture(error)))
-            .whenComplete((standing, error) -> beingGreeted.remove(peer));
+            .whenComplete(
+                (standing, error) -> {
+                  beingGreeted.remove(peer);
+                  if (error != null) {
+                    LOG.debug(
+                        "{}: {} has not answered the greeting: {}",
+                        self,
+                        peer,
+                        CompletionCause.reason(error));
+                  }
+                });
   }
 
   private synchronized PeerRequest.Greeting greeting(SortedSet<String> members) {

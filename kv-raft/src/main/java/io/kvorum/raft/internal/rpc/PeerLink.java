@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLHandshakeException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
@@ -115,18 +116,23 @@ final class PeerLink {
 
     Connection() {
       // What the quick stream answers is taken by the network's own thread.
-      quick =
-          new PeerStream(
-              dialling
-                  .calls(channel)
-                  .newCall(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run)),
-              end -> failed(this, end));
+      quick = open(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run));
       work = open(PeerProtocol.WORK);
     }
 
     private PeerStream open(MethodDescriptor<Envelope, Envelope> method) {
-      return new PeerStream(
-          dialling.calls(channel).newCall(method, CallOptions.DEFAULT), end -> failed(this, end));
+      return open(method, CallOptions.DEFAULT);
+    }
+
+    /* gRPC would end the stream with the incoming call on whose thread it was opened. */
+    private PeerStream open(MethodDescriptor<Envelope, Envelope> method, CallOptions options) {
+      Context ofCaller = Context.ROOT.attach();
+      try {
+        return new PeerStream(
+            dialling.calls(channel).newCall(method, options), end -> failed(this, end));
+      } finally {
+        Context.ROOT.detach(ofCaller);
+      }
     }
 
     CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {

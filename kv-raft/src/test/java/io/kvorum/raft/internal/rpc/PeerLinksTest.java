@@ -37,6 +37,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +94,21 @@ class PeerLinksTest {
     assertThat(get(all.ask("b", new PeerRequest.Transfer("a", 5))))
         .isEqualTo(new PeerAnswer.Done());
     assertThat(all.unreachable()).isEmpty();
+  }
+
+  /** As when a replica greets a candidate, on the thread that refuses its request. */
+  @Test
+  void aConnectionOutlivesTheIncomingCallThatHasOpenedIt() throws Exception {
+    serve(this::later);
+    PeerLinks all = links(Duration.ofSeconds(30));
+    CompletableFuture<PeerAnswer> answer;
+
+    try (Context.CancellableContext incoming = Context.current().withCancellation()) {
+      answer = incoming.call(() -> all.ask("b", PROBE));
+    }
+
+    next().answer().complete(TERM);
+    assertThat(get(answer)).isEqualTo(TERM);
   }
 
   @Test
