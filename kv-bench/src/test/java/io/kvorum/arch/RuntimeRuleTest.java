@@ -86,6 +86,7 @@ final class RuntimeRuleTest {
           Map.entry("raft.internal.ratis.Appenders", OF_RATIS),
           Map.entry("raft.internal.ratis.CatchUp", OF_RATIS),
           Map.entry("raft.internal.ratis.Heartbeats", OF_RATIS),
+          Map.entry("raft.internal.ratis.RatisElection", OF_RATIS),
           // Gauges see only the public API of a node.
           Map.entry("metrics.NodeGauges", CLOCK),
           Map.entry("metrics.Readings", CLOCK));
