@@ -170,7 +170,7 @@ public final class KvorumClient implements AutoCloseable {
     /**
      * The certificate of this client, and the authorities that it trusts. The access rule of the
      * nodes must name a host of the certificate, see {@link TlsOptions#allowWrite}. Otherwise its
-     * calls end at once with InvalidArgumentException.
+     * reads and writes end at once with UnavailableException.
      */
     public Builder tls(TlsOptions options) {
       ArgumentChecks.notNull(options, "options");

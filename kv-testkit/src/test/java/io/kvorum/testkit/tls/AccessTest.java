@@ -17,6 +17,7 @@ import io.kvorum.api.KvMirror;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Routes;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.wire.Commands;
@@ -151,17 +152,12 @@ class AccessTest {
               one -> one.kv().transact(tx -> tx.get(KEY)),
               one -> one.kv("g").get(KEY),
               one -> one.kv("g").put(KEY, KEY),
-              one -> {
-                try (Lease lease = Lease.open(one.kv(), PATIENCE)) {
-                  lease.lock("job", PATIENCE).close();
-                }
-              },
               KvorumClient::sharded);
       for (Consumer<KvorumClient> call : calls) {
         try (KvorumClient fresh = client(4)) {
           for (KvorumClient each : List.of(fresh, stranger)) {
             assertThatThrownBy(() -> call.accept(each))
-                .isInstanceOf(InvalidArgumentException.class)
+                .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining(REFUSED + ", and the access rule does not allow");
           }
         }

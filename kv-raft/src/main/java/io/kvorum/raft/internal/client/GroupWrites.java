@@ -270,7 +270,7 @@ public final class GroupWrites {
   boolean keepsLeases() {
     try {
       return level.has(Request.LEASE_LEVEL);
-    } catch (InvalidArgumentException noRight) {
+    } catch (UnavailableException noRight) {
       return false; // the lease's transaction meets the same refusal, and tells the caller
     }
   }

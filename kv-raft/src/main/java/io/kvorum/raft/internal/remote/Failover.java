@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
-import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
@@ -83,7 +82,7 @@ final class Failover {
     serving.checkQuietly();
     Optional<String> why = denial.get();
     if (why.isPresent()) {
-      throw new InvalidArgumentException(why.get());
+      throw new UnavailableException(why.get(), null);
     }
   }
 

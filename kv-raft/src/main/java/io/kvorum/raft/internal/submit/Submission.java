@@ -110,7 +110,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     }
     Optional<String> denial = submitter.route().denial();
     if (denial.isPresent()) {
-      refuse(new InvalidArgumentException(denial.get()));
+      refuse(new UnavailableException(denial.get(), null));
       return;
     }
     CommandPart command = command();
