@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The role, term, vote and election timer of a Ratis server, by reflection. All names are looked up
  * at once, so a replica does not start on a Ratis that is built otherwise.
  *
- * <p>The timer's methods are for any thread. The others need the monitor of the server.
+ * <p>The timer's methods are for any thread. The others run in {@link #exclusively}.
  */
 final class RatisElection {
 
@@ -35,6 +35,8 @@ final class RatisElection {
   private final Object state;
   private final AtomicReference<?> follower;
   private final AtomicReference<?> leader;
+  private final AtomicReference<?> candidate;
+  private final Field lockOfCandidate;
   private final Field appends;
   private final Field heard;
   private final Method startAsPeer;
@@ -48,6 +50,7 @@ final class RatisElection {
   private final Method checkLeadership;
 
   private volatile boolean isHeld; // written under this
+  private volatile Object lastCandidacy = new Object();
 
   RatisElection(RaftServer.Division server) throws IOException {
     this.server = server;
@@ -59,6 +62,10 @@ final class RatisElection {
       state = RatisInternals.valueOf(server, "state");
       follower = (AtomicReference<?>) RatisInternals.valueOf(role, "followerState");
       leader = (AtomicReference<?>) RatisInternals.valueOf(role, "leaderState");
+      candidate = (AtomicReference<?>) RatisInternals.valueOf(role, "leaderElection");
+      lockOfCandidate =
+          RatisInternals.field(
+              Class.forName(PACKAGE + "LeaderElection", false, type.getClassLoader()), "server");
       appends = RatisInternals.field(timer, "outstandingOp");
       heard = RatisInternals.field(timer, "lastRpcTime");
       startAsPeer = RatisInternals.method(type, "startAsPeer", RaftPeerRole.class);
@@ -117,6 +124,37 @@ final class RatisElection {
   }
 
   // ---- role, term and vote -------------------------------------------------------------------
+
+  /** Reads or changes role, term and vote. */
+  interface Change<T> {
+    T run() throws IOException;
+  }
+
+  /**
+   * Runs while nothing else changes role, term or vote. The monitor of the server is not enough: a
+   * candidate raises and writes its term under a lock of its election alone.
+   */
+  <T> T exclusively(Change<T> change) throws IOException {
+    while (true) {
+      Object candidacy = noteCandidacy();
+      synchronized (candidacy) { // first, as in Ratis
+        synchronized (server) {
+          if (noteCandidacy() == candidacy) {
+            return change.run();
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns the lock of the newest election. One that was ended may still be writing its term. */
+  Object noteCandidacy() {
+    Object election = candidate.get();
+    if (election != null) {
+      lastCandidacy = read(lockOfCandidate, election);
+    }
+    return lastCandidacy;
+  }
 
   /** Makes a listener a follower, and likewise a server that waits to hear that it is a member. */
   void startAsFollower() {

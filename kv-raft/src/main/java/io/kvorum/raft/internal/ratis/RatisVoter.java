@@ -38,7 +38,7 @@ public final class RatisVoter implements RaftVoter {
   private static final Logger LOG = LoggerFactory.getLogger(RatisVoter.class);
 
   private final GroupServer server;
-  private final RaftServer.Division division; // its monitor guards term, vote and role
+  private final RaftServer.Division division;
   private final RatisElection election;
   private final Path directory;
   private final Consumer<Throwable> failed;
@@ -107,6 +107,7 @@ public final class RatisVoter implements RaftVoter {
   /* Ratis fsyncs the file and renames it, and then holds what it wrote in memory. */
   @Override
   public void syncTermAndVote() throws IOException {
+    Object unused = election.noteCandidacy(); // each request of a candidate comes by here
     if (stored().equals(durable)) {
       return;
     }
@@ -128,56 +129,61 @@ public final class RatisVoter implements RaftVoter {
     if (term <= durableTerm() && server.term() == durableTerm()) {
       return;
     }
-    CompletableFuture<?> appenders = CompletableFuture.completedFuture(null);
-    synchronized (division) {
-      checkAlive();
-      if (term > server.term()) {
-        boolean leads = server.isElected();
-        CompletableFuture<?> oldRole = election.follow(term, false, "leader of a later term");
-        appenders = leads ? oldRole : appenders;
-        store(election::writeTermAndVote);
-      }
-      syncTermAndVote();
-    }
     // They must end before the log is cut. Not under the monitor, which they may wait for.
+    CompletableFuture<?> appenders = election.exclusively(() -> becomeFollower(term));
     var unused = appenders.join();
+  }
+
+  /* Returns the end of its appenders, if it has led. */
+  private CompletableFuture<?> becomeFollower(long term) throws IOException {
+    checkAlive();
+    CompletableFuture<?> appenders = CompletableFuture.completedFuture(null);
+    if (term > server.term()) {
+      boolean leads = server.isElected();
+      CompletableFuture<?> oldRole = election.follow(term, false, "leader of a later term");
+      appenders = leads ? oldRole : appenders;
+      store(election::writeTermAndVote);
+    }
+    syncTermAndVote();
+    return appenders;
   }
 
   @Override
   public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-    RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
-    TermIndex itsLast = TermIndex.valueOf(request.getCandidateLastEntry());
-    long term = request.getCandidateTerm();
-    RequestVoteReplyProto reply;
-    synchronized (division) {
-      checkAlive();
-      TermIndex last = election.lastEntry();
-      boolean hasAll = last == null || last.compareTo(itsLast) <= 0;
-      boolean grants = false;
-      if (request.getPreVote()) {
-        grants = hasAll && !hasLeaderBesides(candidate);
-      } else if (isOpen(term, candidate)
-          // A replica that was removed must not depose the leader.
-          && (hasAll || otherVoters().contains(candidate.toString()))) {
-        // An election of its own may need a timeout to end. The answer does not wait for that.
-        var unused = election.follow(term, true, "candidate " + candidate);
-        grants = hasAll;
-        if (grants) {
-          election.grantVote(candidate);
-        }
-        store(election::writeTermAndVote);
-      }
-      syncTermAndVote();
-      reply = reply(request, grants);
-    }
+    RequestVoteReplyProto reply = election.exclusively(() -> reply(request, decide(request)));
     LOG.debug(
         "{}: {} of term {} for {}: {}",
         division.getMemberId(),
         request.getPreVote() ? "pre-vote" : "vote",
-        term,
-        candidate,
+        request.getCandidateTerm(),
+        request.getServerRequest().getRequestorId().toStringUtf8(),
         reply.getServerReply().getSuccess() ? "granted" : "refused");
     return reply;
+  }
+
+  private boolean decide(RequestVoteRequestProto request) throws IOException {
+    checkAlive();
+    RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
+    long term = request.getCandidateTerm();
+    TermIndex last = election.lastEntry();
+    boolean hasAll =
+        last == null || last.compareTo(TermIndex.valueOf(request.getCandidateLastEntry())) <= 0;
+    boolean grants = false;
+    if (request.getPreVote()) {
+      grants = hasAll && !hasLeaderBesides(candidate);
+    } else if (isOpen(term, candidate)
+        // A replica that was removed must not depose the leader.
+        && (hasAll || otherVoters().contains(candidate.toString()))) {
+      // An election of its own may need a timeout to end. The answer does not wait for that.
+      var unused = election.follow(term, true, "candidate " + candidate);
+      grants = hasAll;
+      if (grants) {
+        election.grantVote(candidate);
+      }
+      store(election::writeTermAndVote);
+    }
+    syncTermAndVote();
+    return grants;
   }
 
   /* Whether this replica still has a vote to give to this candidate in this term. */

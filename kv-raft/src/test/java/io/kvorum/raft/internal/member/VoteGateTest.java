@@ -9,12 +9,17 @@ import io.kvorum.raft.internal.ratis.GroupServer;
 import io.kvorum.raft.internal.ratis.RatisVoter;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.io.IOException;
+import java.lang.reflect.Field;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -212,6 +217,36 @@ final class VoteGateTest {
     assertThat(grants(vote("n2", TERM + 1, 0))).isFalse();
     assertThat(grants(vote("n3", TERM + 1, 0))).as("the same again").isTrue();
     assertThat(grants(vote("n2", TERM, 0))).as("an earlier term").isFalse();
+  }
+
+  /** Two writes of the one file at once lose a vote, or stop the replica. */
+  @Test
+  void aVoteWaitsWhileTheOwnElectionMayBeWritingItsTerm() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      RaftPeer away =
+          RaftPeer.newBuilder(voter("n2")).setAddress("127.0.0.1:" + silent.getLocalPort()).build();
+      openGate(List.of(voter("n1"), away), Duration.ofMillis(300));
+      RaftServer.Division division = server.getDivision(GROUP);
+      AtomicReference<?> election =
+          (AtomicReference<?>) field(field(division, "role"), "leaderElection");
+      Object running = await().until(election::get, Objects::nonNull);
+      FutureTask<Boolean> vote = new FutureTask<>(() -> grants(vote("n2", TERM, 0)));
+
+      synchronized (field(running, "server")) { // as in LeaderElection.askForVotes
+        Thread voter = new Thread(vote);
+        voter.start();
+        await().until(() -> voter.getState() == Thread.State.BLOCKED || vote.isDone());
+        assertThat(gate.term()).isZero();
+      }
+
+      assertThat(vote.get()).isTrue();
+    }
+  }
+
+  private static Object field(Object owner, String name) throws ReflectiveOperationException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(owner);
   }
 
   // ---- V4 and V5 -----------------------------------------------------------------------------
