@@ -261,9 +261,18 @@ final class Trial implements AutoCloseable {
         .begin(index, () -> witness.isKnownToLag(follower), () -> !hasEnded);
   }
 
-  /** An operator's call, which a fault may end. */
+  /** An operator's call. It is repeated until it succeeds, or the fault strikes. */
   void aside(Runnable call) {
-    var unused = CompletableFuture.runAsync(call, ASIDE);
+    var unused =
+        CompletableFuture.runAsync(call, ASIDE)
+            .exceptionally(
+                error -> {
+                  LockSupport.parkNanos(ELECTION_MIN.toNanos());
+                  if (!hasStruck() && !hasEnded) {
+                    aside(call);
+                  }
+                  return null;
+                });
   }
 
   void write(int count) {
