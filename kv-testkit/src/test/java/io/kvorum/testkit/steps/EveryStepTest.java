@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * write is lost, that no lease read is stale, and that a running majority writes again.
  *
  * <p>{@code -Dkvorum.steps=REGEX} chooses among the cases of the whole matrix, by their text.
+ * {@code -Dkvorum.steps.atOnce=N} runs N cases at once; an idle machine takes three for each core.
  */
 final class EveryStepTest {
 

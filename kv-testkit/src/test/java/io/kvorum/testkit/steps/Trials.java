@@ -21,8 +21,9 @@ final class Trials {
    */
   record Result(Case plan, Verdict verdict, List<String> details) {}
 
+  /* Other tests run beside these, and starved nodes elect nobody within their short timeouts. */
   private static final int AT_ONCE =
-      Integer.getInteger("kvorum.steps.atOnce", 2 * Runtime.getRuntime().availableProcessors());
+      Integer.getInteger("kvorum.steps.atOnce", Runtime.getRuntime().availableProcessors());
 
   private Trials() {}
 
