@@ -446,7 +446,8 @@ public final class Appenders implements RpcType {
     @Override
     public long getWaitTimeMs() {
       long millis;
-      if (entriesWait || isWindowFull()) {
+      // Until it has opened its stream, Ratis does not sleep, even with nothing to send.
+      if (entriesWait || isWindowFull() || !hasAppendEntries()) {
         millis = getHeartbeatWaitTimeMs();
       } else if (waitsForMajority()) { // the answers of the others do not wake this appender
         millis = Math.min(getHeartbeatWaitTimeMs(), MAJORITY_POLL_MILLIS);
