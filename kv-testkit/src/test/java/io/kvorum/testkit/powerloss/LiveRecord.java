@@ -71,6 +71,9 @@ public final class LiveRecord {
         folders.values().remove(this);
         owners.values().removeIf(this::equals);
       }
+      synchronized (events) {
+        events.clear(); // timers of closed connections hold a trial for some seconds
+      }
     }
 
     private int add(Event event) {

@@ -37,9 +37,9 @@ final class Trials {
                 JavaCommand.of(
                     folder,
                     List.of(
-                        "-Xmx" + (512 + 256 * AT_ONCE) + "m",
-                        "-Xms" + (256 + 128 * AT_ONCE) + "m",
-                        "-Xmn" + 64 * AT_ONCE + "m",
+                        "-Xmx" + (512 + 512 * AT_ONCE) + "m",
+                        "-Xms" + (256 + 256 * AT_ONCE) + "m",
+                        "-Xmn" + 128 * AT_ONCE + "m",
                         "-XX:+UseTransparentHugePages", // page faults are most of a node's start
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
