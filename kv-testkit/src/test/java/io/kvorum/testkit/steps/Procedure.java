@@ -34,7 +34,7 @@ enum Procedure {
 
     @Override
     boolean isDone(Trial trial, KvNode leader) {
-      return trial.hasStruck() || leader.id().equals("n2");
+      return trial.hasStruck() || trial.hasLed("n2");
     }
   },
 
@@ -46,7 +46,7 @@ enum Procedure {
 
     @Override
     boolean isDone(Trial trial, KvNode leader) {
-      return trial.hasStruck() || leader.id().equals("n2");
+      return trial.hasStruck() || trial.hasLed("n2");
     }
   },
 

@@ -193,6 +193,11 @@ final class Trial implements AutoCloseable {
     return saboteur.hasStruck();
   }
 
+  /** A leader can lose its office again before the trial looks. */
+  boolean hasLed(String id) {
+    return witness.hasLed(id);
+  }
+
   void onlyCandidate(String id) {
     saboteur.onlyCandidate(id);
   }

@@ -44,6 +44,10 @@ final class Witness {
     return leaders.isEmpty() ? null : leaders.lastEntry().getValue();
   }
 
+  synchronized boolean hasLed(String replica) {
+    return leaders.containsValue(replica);
+  }
+
   /** Whether a replica has told a leader that it lacks entries. */
   synchronized boolean isKnownToLag(String replica) {
     return behind.contains(replica);
