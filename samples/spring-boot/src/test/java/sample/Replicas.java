@@ -68,8 +68,7 @@ final class Replicas implements AutoCloseable {
 
   /** Starts the processes that do not run, and waits until all are ready. */
   void start() throws Exception {
-    List<String> group =
-        IDS.stream().map(id -> id + "=127.0.0.1:" + ports.get(IDS.indexOf(id))).toList();
+    List<String> seeds = IDS.stream().map(id -> "127.0.0.1:" + ports.get(IDS.indexOf(id))).toList();
     for (String id : IDS) {
       if (!processes.containsKey(id)) {
         List<String> command =
@@ -82,7 +81,8 @@ final class Replicas implements AutoCloseable {
                     System.getProperty("java.class.path"),
                     Notes.class.getName(),
                     "--kvorum.id=" + id,
-                    "--kvorum.group=" + String.join(",", group),
+                    "--kvorum.address=" + seeds.get(IDS.indexOf(id)),
+                    "--kvorum.seeds=" + String.join(",", seeds),
                     "--notes.report-every=50ms",
                     "--spring.security.user.password=secret",
                     "--server.port=" + port(id)));

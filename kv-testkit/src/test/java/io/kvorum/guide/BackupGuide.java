@@ -41,13 +41,13 @@ final class BackupGuide {
   // guide ends
 
   // guide: restore
-  /** Starts a new group with the state of a moment. */
-  static KvNode restore(Path folder, Instant time, Path emptyDir, String address) {
+  /** Starts the first node of a new cluster with the state of a moment. */
+  static KvNode restore(Path folder, Instant time, Path emptyDir, String address, String seeds) {
     KvNode.Builder first =
-        KvNode.builder().dataDir(emptyDir).peer("n1", address).cluster("orders-2");
+        KvNode.builder().dataDir(emptyDir).cluster("orders-2").peer("kv-1", address);
     Commit last = first.restore(folder, time);
     System.out.println("restored up to " + last);
-    return first.start();
+    return first.seeds(seeds).replicas(3).start();
   }
   // guide ends
 }

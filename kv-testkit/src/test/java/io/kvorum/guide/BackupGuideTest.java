@@ -42,7 +42,8 @@ class BackupGuideTest {
     }
     assertThat(BackupGuide.prune(backups).isSound()).isTrue();
     String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
-    try (KvNode node = BackupGuide.restore(backups, between, folder.resolve("new"), address)) {
+    try (KvNode node =
+        BackupGuide.restore(backups, between, folder.resolve("new"), address, address)) {
       assertThat(node.kv().get(KEY)).isEqualTo("good".getBytes(UTF_8));
     }
   }

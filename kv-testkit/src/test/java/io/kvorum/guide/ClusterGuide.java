@@ -10,7 +10,7 @@ final class ClusterGuide {
   private ClusterGuide() {}
 
   // guide: settings
-  /** The same for every instance, at every start. Add tls(...), and call start(). */
+  /** The same for every node, at every start. Add tls(...), and call start(). */
   static KvNode.Builder settings(Path dir, String seeds) {
     return KvNode.builder().dataDir(dir).seeds(seeds).replicas(3);
   }

@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The code of the guide's pages and where it comes from. A page's code is a part of a class of this
- * package, which a test runs:
+ * The code of the guides and the reference, and where it comes from. A page's code is a part of a
+ * class of this package, which a test runs:
  *
  * <pre>
  *   in the page                                    in the class
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  */
 final class GuideSnippets {
 
-  private static final Path PAGES = Path.of("..", "docs", "guide");
+  private static final Path DOCS = Path.of("..", "docs");
   private static final Path CLASSES = Path.of("src/test/java/io/kvorum/guide");
   private static final Pattern BLOCK =
       Pattern.compile("(?:<!-- code: (\\w+) (\\w+) -->\n)?```java\n(.*?)```\n", Pattern.DOTALL);
@@ -41,8 +41,9 @@ final class GuideSnippets {
   record Block(Path page, String source, String code) {}
 
   static List<Path> pages() throws IOException {
-    try (Stream<Path> files = Files.list(PAGES)) {
-      return files.filter(file -> file.toString().endsWith(".md")).sorted().toList();
+    try (Stream<Path> guides = Files.list(DOCS.resolve("guide"));
+        Stream<Path> reference = Files.list(DOCS.resolve("reference"))) {
+      return Stream.concat(guides, reference).sorted().toList();
     }
   }
 

@@ -9,7 +9,6 @@ import io.kvorum.api.lock.Lease;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** The code of the page about locks. */
 final class LocksGuide {
@@ -53,19 +52,6 @@ final class LocksGuide {
     KvMap<String, String> services = kv.map("services/", Codec.utf8(), Codec.utf8());
     lease.announce(services, id, address); // there until the lease is closed, or this process dies
     return services.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
-  }
-
-  // guide ends
-
-  // guide: sessions
-  record Sessions(KvMap<String, String> map) { // kv.map("sessions/", Codec.utf8(), Codec.utf8())
-    void login(String id, String user) {
-      map.put(id, user, Duration.ofMinutes(30)); // gone half an hour later, on every replica
-    }
-
-    @Nullable String user(String id) {
-      return map.get(id);
-    }
   }
   // guide ends
 }

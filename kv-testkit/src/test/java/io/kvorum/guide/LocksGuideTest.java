@@ -96,15 +96,6 @@ class LocksGuideTest {
   }
 
   @Test
-  void aSessionStore() {
-    LocksGuide.Sessions sessions =
-        new LocksGuide.Sessions(kv.map("sessions/", Codec.utf8(), Codec.utf8()));
-    sessions.login("7", "ann");
-    assertThat(sessions.user("7")).isEqualTo("ann");
-    assertThat(sessions.user("8")).isNull();
-  }
-
-  @Test
   void leases() {
     byte[] key = bytes("account");
     byte[] value = bytes("v");

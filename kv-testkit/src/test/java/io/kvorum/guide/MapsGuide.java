@@ -17,6 +17,15 @@ final class MapsGuide {
 
   private MapsGuide() {}
 
+  // guide: codes
+  static boolean sendAndCheck(ReplicatedKv kv, String user, String code, String typed) {
+    KvMap<String, String> codes = kv.map("codes/", Codec.utf8(), Codec.utf8());
+    codes.put(user, code, Duration.ofMinutes(10)); // gone ten minutes later, on every node
+    return codes.remove(user, typed); // true for one caller only, and only with the right code
+  }
+
+  // guide ends
+
   // guide: counter
   static long countVisit(ReplicatedKv kv, String page) {
     return kv.counter("visits/" + page).increment();

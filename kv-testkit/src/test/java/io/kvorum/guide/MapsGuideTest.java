@@ -53,6 +53,14 @@ class MapsGuideTest {
   }
 
   @Test
+  void aCodeIsUsedUpOnlyIfItIsRight() {
+    assertThat(MapsGuide.sendAndCheck(kv, "ann", "4711", "4711")).isTrue();
+    assertThat(MapsGuide.sendAndCheck(kv, "bob", "4711", "0815")).isFalse();
+    assertThat(kv.map("codes/", Codec.utf8(), Codec.utf8()).stream())
+        .containsExactly(Map.entry("bob", "4711"));
+  }
+
+  @Test
   void aCounterInOneCall() {
     assertThat(MapsGuide.countVisit(kv, "/")).isEqualTo(1);
     assertThat(MapsGuide.countVisit(kv, "/")).isEqualTo(2);

@@ -6,7 +6,7 @@ import io.kvorum.raft.KvNode;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The code of docs/guide/members.md. */
+/** The code of docs/reference/other-ways.md. */
 final class MembersGuide {
 
   private MembersGuide() {}

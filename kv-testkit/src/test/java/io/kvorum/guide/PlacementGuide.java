@@ -1,23 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.guide;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvCluster;
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
-import java.nio.file.Path;
 import java.time.Duration;
 
-/** The code of docs/guide/placement.md. */
+/** The code of the pages about groups that the cluster places. */
 final class PlacementGuide {
 
   private PlacementGuide() {}
 
-  // guide: start
-  /** The same code starts every node, each time. */
-  static KvNode start(Path dir, String id, String address, String seeds) {
-    return KvNode.builder().dataDir(dir).peer(id, address).seeds(seeds).replicas(3).start();
+  // guide: spread
+  /** Moves all orders into a group of their own. Any node may call this, and may repeat it. */
+  static void spread(KvNode node, Duration timeout) {
+    node.groups().route(Routes.all(KvGroups.FIRST));
+    node.cluster().createGroup("orders", timeout);
+    node.groups().move(KeyRange.prefix("orders/".getBytes(UTF_8)), "orders", timeout);
   }
 
   // guide ends

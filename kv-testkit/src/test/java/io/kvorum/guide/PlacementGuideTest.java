@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the page about placement shows, done. */
+/** What the pages about placed groups show, done. */
 class PlacementGuideTest {
 
   @TempDir Path folder;
@@ -56,9 +56,7 @@ class PlacementGuideTest {
 
   @Test
   void aGroupIsCreatedByItsName() {
-    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
-    KvNode.builder().dataDir(folder).peer("kv-0", address).seeds(address).init();
-    try (KvNode node = PlacementGuide.start(folder, "kv-0", address, address)) {
+    try (KvNode node = startFirstOfThree()) {
       byte[] key = "a".getBytes(UTF_8);
       var unused = PlacementGuide.orders(node).put(key, key);
       assertThat(PlacementGuide.orders(node).get(key)).isEqualTo(key);
@@ -67,5 +65,26 @@ class PlacementGuideTest {
           .containsExactly(2, 2);
       await().atMost(Duration.ofMinutes(1)).until(() -> node.cluster().lastStatus().isPresent());
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void theStoreIsSpreadAndItsCallsStay() {
+    try (KvNode node = startFirstOfThree()) {
+      byte[] key = "orders/7".getBytes(UTF_8);
+      var unused = node.kv().put(key, key);
+
+      PlacementGuide.spread(node, Duration.ofMinutes(1));
+      PlacementGuide.spread(node, Duration.ofMinutes(1));
+
+      assertThat(node.kv().get(key)).isEqualTo(key);
+      assertThat(node.groups().ranges().toString()).contains("orders");
+    }
+  }
+
+  private KvNode startFirstOfThree() {
+    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    KvNode.builder().dataDir(folder).peer("kv-0", address).seeds(address).init();
+    return ClusterGuide.settings(folder, address).peer("kv-0", address).start();
   }
 }

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The code of docs/guide/choosing-a-read.md. */
+/** The code of the pages about reads. */
 final class ReadsGuide {
 
   private final ReplicatedKv kv;
@@ -37,7 +37,7 @@ final class ReadsGuide {
 
   // guide ends
 
-  // guide: session
+  // guide: own
   /** Sees its own write, on whichever replica it reads. */
   byte @Nullable [] writeHereReadThere(byte[] key, byte[] value, ReplicatedKv there) {
     Commit commit = kv.put(key, value);

@@ -10,13 +10,13 @@ final class TlsGuide {
 
   private TlsGuide() {}
 
-  // guide: start
-  static KvNode start(Path dir, String id, String group, Path tls) {
+  // guide: settings
+  static KvNode.Builder settings(Path dir, String seeds, Path tls) {
     TlsOptions options =
         TlsOptions.pem(tls.resolve("cert.pem"), tls.resolve("key.pem"), tls.resolve("ca.pem"))
             .allowJoin("kv-1.example.com", "kv-2.example.com", "kv-3.example.com")
             .allowAdmin("ops.example.com");
-    return KvNode.builder().dataDir(dir).peer(id).group(group).tls(options).start();
+    return KvNode.builder().dataDir(dir).seeds(seeds).replicas(3).tls(options);
   }
   // guide ends
 }

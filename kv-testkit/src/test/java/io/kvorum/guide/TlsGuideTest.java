@@ -30,8 +30,10 @@ class TlsGuideTest {
     Files.writeString(folder.resolve("cert.pem"), certificate.getCertificatePEM());
     Files.writeString(folder.resolve("key.pem"), certificate.getPrivateKeyPEM());
     Files.writeString(folder.resolve("ca.pem"), certificate.getCertificatePEM());
-    String group = "n1=127.0.0.1:" + FreePorts.choose(1).get(0);
-    try (KvNode node = TlsGuide.start(folder.resolve("data"), "n1", group, folder)) {
+    String address = "127.0.0.1:" + FreePorts.choose(1).get(0);
+    Path data = folder.resolve("data");
+    KvNode.builder().dataDir(data).peer("n1", address).init(); // one node is enough here
+    try (KvNode node = TlsGuide.settings(data, address, folder).peer("n1", address).start()) {
       byte[] key = "k".getBytes(UTF_8);
       var unused = node.kv().put(key, key);
       assertThat(node.kv().get(key)).isEqualTo(key);

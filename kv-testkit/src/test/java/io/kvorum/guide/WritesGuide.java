@@ -71,8 +71,8 @@ final class WritesGuide {
 
   // guide: expiry
   /** Remembers a login for half an hour. */
-  Commit login(byte[] session, byte[] user) {
-    return kv.put(session, user, Duration.ofMinutes(30));
+  Commit login(byte[] token, byte[] user) {
+    return kv.put(token, user, Duration.ofMinutes(30));
   }
 
   // guide ends

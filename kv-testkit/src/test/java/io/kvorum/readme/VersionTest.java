@@ -17,9 +17,10 @@ class VersionTest {
   @ParameterizedTest
   @CsvSource({
     "README.md, kv-raft</artifactId>\\s*<version>, revision",
-    "docs/installing.md, kv-raft</artifactId>\\s*<version>, revision",
-    "docs/installing.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
+    "docs/reference/platforms.md, kv-raft</artifactId>\\s*<version>, revision",
+    "docs/reference/platforms.md, rocksdbjni</artifactId>\\s*<version>, rocksdb.version",
     "docs/guide/spring-boot.md, kvorum-spring-boot-starter</artifactId>\\s*<version>, revision",
+    "docs/tutorial.md, spring-boot-starter-parent</artifactId>\\s*<version>, spring.boot.version",
     "samples/spring-boot/pom.xml, <kvorum.version>, revision",
     "samples/spring-boot/pom.xml, <shedlock.version>, shedlock.version",
     "docs/guide/testing.md, kv-testkit</artifactId>\\s*<version>, revision"
