@@ -4,7 +4,8 @@ package io.kvorum.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node cannot listen on its address: another process does, or the address is not of this host.
+ * The node cannot listen on its address: another process listens there, or the address does not
+ * belong to this host.
  *
  * <p>Example: {@link StoreLockedException}.
  */

@@ -2,7 +2,8 @@
 package io.kvorum.api;
 
 /**
- * Stops a long operation between two steps. The store asks it often, from any thread.
+ * Stops a long operation between two steps. The store calls {@code isCancelled} often, from any
+ * thread.
  *
  * <pre>{@code
  * Cancellation whenClosing = closing::get;

@@ -2,7 +2,7 @@
 package io.kvorum.api;
 
 /**
- * A {@link Cancellation} ended the operation. The next call continues it.
+ * A {@link Cancellation} ended the operation. The next call continues the operation.
  *
  * <p>Example: {@link Cancellation}.
  */

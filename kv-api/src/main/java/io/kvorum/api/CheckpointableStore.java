@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>State records</b> belong to the state machine. Each is a key and a value without versions,
  * in a key space of its own that no user key can reach and no user read can see. They are written
- * by a {@link RaftBatch} only, in one write with the data, and travel with it in snapshots and
- * checkpoints. They have no conflicts, no watermark and no expiry.
+ * by a {@link RaftBatch} only, in one write with the data, and travel with the data in snapshots
+ * and checkpoints. They have no conflicts, no watermark and no expiry.
  *
  * <p><b>Large values.</b> A version may be a {@link LargeReference}. Its bytes are state records,
- * which the state machine writes and deletes. It is a version in every other respect. Reads that
- * would have to return its bytes throw {@link LargeValueException}; scans and cursors show its
- * length. Only {@link RaftBatch#putLargeRaft} writes one.
+ * which the state machine writes and deletes. In every other respect a reference is an ordinary
+ * version. Reads that would have to return its bytes throw {@link LargeValueException}; scans and
+ * cursors show its length. Only {@link RaftBatch#putLargeRaft} writes a reference.
  *
  * <pre>{@code
  * LogPosition held = store.checkpoint(dir); // fsynced; dir did not exist
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface CheckpointableStore extends MvccStore, StoreReader {
 
-  /** Longest key of a state record, in bytes: a user key and what is put before it. */
+  /** Longest key of a state record, in bytes: a user key and a prefix. */
   int MAX_RECORD_KEY_BYTES = MAX_KEY_BYTES + 1024;
 
   /** Longest value of a state record, in bytes. */
@@ -47,15 +47,16 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
   List<KeyValue> scanRecords(KeyRange range, int limit);
 
   /**
-   * Opens a walk over the state records of the range, before its first one: for records that are
-   * too many or too long for a list. It sees one point in time however long it lives.
+   * Opens a cursor over the state records of the range, positioned before the first record. Use it
+   * for records that are too many or too long for a list. The cursor sees one point in time however
+   * long it lives.
    */
   @Override
   RecordCursor openRecords(KeyRange range);
 
   /**
    * The reference to the large value that is visible at {@code ts}; null when no value is visible
-   * there, or one that is not large.
+   * there, or the visible value is not large.
    *
    * @throws ReadTimestampCompactedException if {@code ts < minRetainedTs()}
    */
@@ -63,10 +64,11 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
   @Nullable LargeReference largeAt(byte[] key, long ts);
 
   /**
-   * The lowest timestamp above {@code ts} up to which a {@link #compact} may find something that
-   * none up to {@code ts} could; empty when nothing that was written is ever to be collected above
-   * it. It may find nothing in the end. All versions that one write has replaced may be due at the
-   * highest timestamp of that write. On a store on disk this is two lookups.
+   * The lowest timestamp above {@code ts} up to which a {@link #compact} may find garbage that no
+   * compaction up to {@code ts} could find; empty when no version written so far will become
+   * garbage above {@code ts}. That compaction may still find nothing. All versions that one write
+   * has replaced may be due at the highest timestamp of that write. On a store on disk this is two
+   * lookups.
    *
    * @param ts at or above {@link #minRetainedTs}
    */
@@ -76,13 +78,13 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
    * Writes a complete copy of the store into {@code dir}, which must not exist and whose parent
    * must. Runs beside reads and writes. On return every file of the copy is fsynced, {@code dir}
    * itself too (not its parent), and the store's own applied position is durable at or above the
-   * one returned.
+   * returned position.
    *
    * @return the applied position the copy holds
    * @throws InvalidArgumentException if {@code dir} cannot be made, or its name with {@code .tmp}
    *     appended is taken: the copy has that name while it is written
-   * @throws StoreFailedException if it could not be written; {@code dir} may then hold a part. The
-   *     store stops only if its own files are at fault
+   * @throws StoreFailedException if it could not be written; {@code dir} may then hold an
+   *     incomplete copy. The store stops only if its own files are at fault
    */
   LogPosition checkpoint(Path dir);
 
@@ -97,17 +99,19 @@ public interface CheckpointableStore extends MvccStore, StoreReader {
 
   /**
    * The position up to which the applied log entries would still be here after a power loss: in
-   * {@link SyncMode#SYNC} the applied one; in {@link SyncMode#NOSYNC} the one applied when the
-   * write-ahead log was last synced; in {@link SyncMode#NOWAL} the one in the last completed flush.
-   * Never falls while the store is open, but for an {@link #installCheckpoint} or {@link #restore}
-   * of an older content.
+   * {@link SyncMode#SYNC} the applied position; in {@link SyncMode#NOSYNC} the applied position
+   * when the write-ahead log was last synced; in {@link SyncMode#NOWAL} the position in the last
+   * completed flush. Never falls while the store is open, except after an {@link
+   * #installCheckpoint} or {@link #restore} of an older content.
    */
   LogPosition durablePosition();
 
   /**
-   * Has the listener called once, when the store has failed for good: at once if it has already,
-   * else by the thread that met the failure, which may belong to the store itself. It must not
-   * block. If it throws, the failure notes that as suppressed. The last one that was given counts.
+   * Sets the listener that is called once when the store has failed permanently. If the store has
+   * already failed, the listener is called at once. Otherwise the thread that met the failure calls
+   * it, and that thread may belong to the store. The listener must not block. An exception from the
+   * listener is added to the failure as a suppressed exception. A later listener replaces an
+   * earlier one.
    */
   void onFailure(Consumer<StoreFailedException> listener);
 }

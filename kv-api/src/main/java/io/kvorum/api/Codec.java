@@ -18,17 +18,17 @@ import java.util.function.Function;
  * }</pre>
  *
  * <p>For other values, hand the functions of your library to {@link #of}. Both methods may be
- * called from any thread. Arrays are not copied, so keep none.
+ * called from any thread. Arrays are not copied, so a codec must not keep a reference to them.
  */
 public interface Codec<T> {
 
   /** Turns a value into bytes. */
   byte[] encode(T value);
 
-  /** Turns bytes into a value. Throws any exception if another codec has made them. */
+  /** Turns bytes into a value. Throws any exception if another codec has encoded the bytes. */
   T decode(byte[] bytes);
 
-  /** A function that may throw checked exceptions, as those of many libraries do. */
+  /** A function that may throw checked exceptions, as the functions of many libraries do. */
   @FunctionalInterface
   interface Step<A, B> {
     B apply(A given) throws Exception;
@@ -94,7 +94,10 @@ public interface Codec<T> {
     return RecordCodec.of(type);
   }
 
-  /** A codec for another type, which is turned into the type of this one. The order stays. */
+  /**
+   * A codec for another type, which is turned into the type of this codec. The order of the bytes
+   * stays the same.
+   */
   default <U> Codec<U> as(
       Function<? super T, ? extends U> from, Function<? super U, ? extends T> to) {
     Given.notNull(from, "from");

@@ -24,7 +24,7 @@ public final class CodecException extends KvException {
   private final byte[] key;
 
   /**
-   * Of an entry.
+   * Creates the exception for an entry that cannot be decoded.
    *
    * @param part "key" or "value"
    */
@@ -40,7 +40,7 @@ public final class CodecException extends KvException {
     this.key = key.clone();
   }
 
-  /** A text as it is, other bytes in hex. */
+  /** Formats a key for a message: text unchanged, other bytes in hex. */
   private static String shown(byte[] key) {
     int length = Math.min(key.length, SHOWN_KEY_BYTES);
     StringBuilder text = new StringBuilder("\"");

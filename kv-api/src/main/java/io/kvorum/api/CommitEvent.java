@@ -29,7 +29,8 @@ import java.util.List;
  * kv.watch(range, afterTs).subscribe(new Follower());
  * }</pre>
  *
- * @param commitTs as in {@link Commit#timestamp}; to resume a watch, begin the next one after it
+ * @param commitTs as in {@link Commit#timestamp}; to resume a watch, begin the new watch after this
+ *     timestamp
  * @param changes one for each key, in the order of the writes; empty if this event only reports the
  *     progress of a {@link ReplicatedKv#watch(KeyRange, long, java.time.Duration)}
  */

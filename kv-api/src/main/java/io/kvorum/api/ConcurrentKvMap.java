@@ -300,7 +300,7 @@ final class ConcurrentKvMap<K, V> extends AbstractMap<K, V> implements Concurren
     }
   }
 
-  /** Iterates over one state of the map. */
+  /** Iterates over one snapshot of the map. */
   private final class Walk<T> implements Iterator<T> {
     private final Iterator<Entry<K, V>> entries = map.stream().iterator();
     private final Function<Entry<K, V>, T> shown;

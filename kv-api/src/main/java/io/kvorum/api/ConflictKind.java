@@ -2,15 +2,15 @@
 package io.kvorum.api;
 
 /**
- * Whether a refused write was in conflict on a key that it writes or on one that it has read.
+ * Whether a refused write was in conflict on a key that it writes or on a key that it has read.
  *
  * <p>Example: {@link ConflictClass}.
  */
 public enum ConflictKind {
-  /** A key it wanted to write has a version newer than its start timestamp. */
+  /** A key that the write would change has a version newer than the write's start timestamp. */
   WRITE,
   /**
-   * A key that it has read has a version newer than its start timestamp. In a replicated
+   * A key that was read has a version newer than the write's start timestamp. In a replicated
    * transaction the value may also have expired since.
    */
   READ

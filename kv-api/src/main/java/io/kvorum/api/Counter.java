@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each method is one call of the store, with its deadline and its errors. An add takes effect
  * exactly once. A sum beyond the range of a long is refused with {@link InvalidArgumentException},
- * and so is a value that is no number.
+ * and so is a value that is not a number.
  *
  * <pre>{@code
  * Counter sold = kv.counter("sold/tea");
@@ -51,10 +51,11 @@ public final class Counter {
   }
 
   /**
-   * Adds when the transaction commits. The transaction does not read the counter, so other adds are
-   * no conflict for it. A guard of the counter's store is checked in that transaction.
+   * Adds when the transaction commits. The transaction does not read the counter, so other adds do
+   * not conflict with the transaction. A guard of the counter's store is checked in that
+   * transaction.
    *
-   * @throws InvalidArgumentException if the transaction is of another store
+   * @throws InvalidArgumentException if the transaction belongs to another store
    */
   public void add(Transaction transaction, long delta) {
     GuardedKv.checkOwns(kv, transaction, () -> name);
@@ -78,8 +79,8 @@ public final class Counter {
   }
 
   /**
-   * The same counter as a rate limit needs it: the first add opens a window, and the number returns
-   * to 0 when the window ends. A number that exists already keeps its expiry.
+   * A view of this counter for rate limits: the first add opens a window, and the number returns to
+   * 0 when the window ends. A number that exists already keeps its expiry.
    *
    * @param window a time to live, as in {@link Mutation#put(byte[], byte[], Duration)}
    */

@@ -15,12 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /*
- * Implementation notes. Java has no type for a full disk: there is only the system's sentence, in the
- * language of the process. Linux has a device that is always full, so it is asked for that sentence.
+ * Implementation notes. Java has no type for a full disk: there is only the system's error message,
+ * in the language of the process. Linux has a device that is always full, so a write to that device
+ * yields the message.
  */
 
 /**
- * Says what an error of a file system means: on Linux in every language of the system, elsewhere in
+ * Interprets the errors of a file system: on Linux in every language of the system, elsewhere in
  * English.
  *
  * <pre>{@code
@@ -39,7 +40,7 @@ public final class DiskError {
 
   private DiskError() {}
 
-  /** Whether this error, or a cause of it, is that a disk or a quota is full. */
+  /** Whether this error, or one of its causes, reports a full disk or quota. */
   public static boolean isFull(Throwable error) {
     Given.notNull(error, "error");
     for (Throwable t = error; t != null; t = t.getCause()) {
@@ -51,7 +52,9 @@ public final class DiskError {
     return false;
   }
 
-  /** What went wrong, with the file if the error names one; never only the name of a file. */
+  /**
+   * The reason for the error, with the file if the error names one; never only the name of a file.
+   */
   public static String reason(Throwable error) {
     Given.notNull(error, "error");
     String message = error.getMessage();
@@ -81,11 +84,11 @@ public final class DiskError {
     sentences.add("There is not enough space on the disk"); // Windows
     sentences.add("The disk is full"); // Windows
     if (Files.exists(ALWAYS_FULL) && !Files.isRegularFile(ALWAYS_FULL)) {
-      // Not a channel: an interrupt of the thread that happens to ask would close it.
+      // Not a channel: an interrupt of the calling thread would close a channel.
       try (OutputStream device = new FileOutputStream(ALWAYS_FULL.toFile())) {
         device.write(0);
       } catch (FileNotFoundException e) {
-        // It may not be opened, so it says nothing: English must do.
+        // The device cannot be opened, so only the English messages are recognised.
       } catch (IOException e) {
         sentences.add(String.valueOf(e.getMessage()));
       }

@@ -4,19 +4,19 @@ package io.kvorum.api;
 import java.time.Duration;
 
 /**
- * When a store in {@link SyncMode#NOWAL} writes its memory to disk: as soon as one of the bounds is
- * reached, beside reads and writes. The other modes do not use it.
+ * When a store in {@link SyncMode#NOWAL} flushes its memtables to disk: as soon as one of the
+ * bounds is reached, beside reads and writes. The other modes do not use the schedule.
  *
  * <p>A crash loses the entries that were applied since the last completed flush. The next start
- * replays them from the Raft log. While a flush runs, as much again may gather; then writers wait.
- * So a restart replays at most twice {@code maxEntries} or about twice {@code maxBytes}, and one
- * group of entries.
+ * replays them from the Raft log. While a flush runs, the same amount may accumulate again; then
+ * writers wait. So a restart replays at most twice {@code maxEntries} or about twice {@code
+ * maxBytes}, and one batch of entries.
  *
  * <p>Example: {@link StoreOptions}.
  *
  * @param maxBytes bytes written since the last flush began, from 64 KiB. A flush makes one table
- *     file of about this size: small ones are merged again and again, large ones hold memory.
- * @param maxEntries log entries applied since the last flush began, 1 or more: they bound the time
+ *     file of about this size: small files are merged again and again, large flushes hold memory.
+ * @param maxEntries log entries applied since the last flush began, 1 or more: this bounds the time
  *     of a replay whose entries are small
  * @param maxAge how old the oldest write that is not on disk may become, 1 ms to 1 day: it bounds
  *     how long a quiet replica keeps its log

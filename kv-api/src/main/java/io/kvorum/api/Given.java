@@ -3,12 +3,12 @@ package io.kvorum.api;
 
 import org.jspecify.annotations.Nullable;
 
-/** What must be given to a type of this package. */
+/** Checks the arguments of the types in this package. */
 final class Given {
 
   private Given() {}
 
-  /** Refuses null with the name of what it stands for. */
+  /** Refuses null, and names the argument in the message. */
   static void notNull(@Nullable Object value, String name) {
     if (value == null) {
       throw new InvalidArgumentException(name + " is null; it must not be");

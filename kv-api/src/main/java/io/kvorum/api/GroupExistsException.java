@@ -2,7 +2,8 @@
 package io.kvorum.api;
 
 /**
- * This node hosts a group with that name already, and it has other members. Nothing was changed.
+ * This node hosts a group with that name already, and that group has different members. Nothing was
+ * changed.
  *
  * <pre>{@code
  * try {

@@ -5,8 +5,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * One member of a group of replicas, as the leader sees it. Without a leader, these are the
- * observations of the replica that was asked.
+ * One member of a Raft group (a node that belongs to it as voter or learner), as the leader sees
+ * it. Without a leader, these are the observations of the replica that was asked.
  *
  * <pre>{@code
  * for (GroupMember member : first.members().values()) {
@@ -14,14 +14,15 @@ import java.util.OptionalLong;
  * }
  * }</pre>
  *
- * @param id its name in the group
- * @param address {@code host:port} at which the others reach it
+ * @param id the name of the member in the group
+ * @param address {@code host:port} at which the other members reach this member
  * @param role whether it votes
  * @param leads whether it leads the group
  * @param reachable whether it answers
  * @param entriesBehind the number of entries at the end of the leader's log that the member lacks;
  *     empty without a leader
- * @param trouble the reason why it does not answer or catch up; empty while all is well
+ * @param trouble the reason why the member does not respond or catch up; empty while the member is
+ *     healthy
  */
 public record GroupMember(
     String id,
@@ -42,9 +43,11 @@ public record GroupMember(
 
   /** Whether a member counts for a majority. */
   public enum Role {
-    /** It votes, and its copy of the log counts. */
+    /** The member votes, and its copy of the log counts towards a majority. */
     VOTER,
-    /** It is new and still gets the data. It becomes a voter when it has caught up. */
+    /**
+     * The member is new and is still receiving the data. It becomes a voter when it has caught up.
+     */
     LEARNER
   }
 }

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A store whose writes are transactions that look at a guard first. */
+/** A store whose writes are transactions that check a guard first. */
 record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
 
   private static final String NO_STREAM =
@@ -26,7 +26,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
 
   /**
    * A guard checks a transaction once: a second check would judge the transaction's own writes. The
-   * guards are held weakly too, since one may refer to its transaction.
+   * guards are held weakly too, since a guard may refer to its transaction.
    */
   private static final Map<Transaction, Set<Guard>> PASSED =
       Collections.synchronizedMap(new WeakHashMap<>());
@@ -49,7 +49,7 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
     return store instanceof GuardedKv guarded ? unguarded(guarded.kv) : store;
   }
 
-  /** Refuses a transaction of another store than that of some keys. */
+  /** Refuses a transaction that belongs to another store than the given keys. */
   static void checkOwns(ReplicatedKv store, Transaction transaction, Supplier<String> keys) {
     Given.notNull(transaction, "transaction");
     if (!store.owns(transaction)) {

@@ -92,7 +92,9 @@ public record KeyRange(byte @Nullable [] start, byte @Nullable [] end) {
             : end);
   }
 
-  /** The first key after all that begin with the prefix; null when there is none (FF FF ...). */
+  /**
+   * The first key after all keys that begin with the prefix; null when there is none (FF FF ...).
+   */
   private static byte @Nullable [] endOfPrefix(byte[] prefix) {
     for (int i = prefix.length - 1; i >= 0; i--) {
       if (prefix[i] != (byte) 0xFF) {

@@ -6,8 +6,8 @@ import java.util.HexFormat;
 
 /**
  * A key and its value. For a large value it holds the length only, and {@link
- * ReplicatedKv#openStream} reads the bytes. Two are equal when they hold the same bytes. The arrays
- * are not copied: an entry that a call returns, with its arrays, is the caller's alone.
+ * ReplicatedKv#openStream} reads the bytes. Two entries are equal when they hold the same bytes.
+ * The arrays are not copied: an entry that a call returns, with its arrays, belongs to the caller.
  *
  * <pre>{@code
  * for (KeyValue entry : kv.scan(KeyRange.prefix(prefix), 100)) {
@@ -46,12 +46,12 @@ public record KeyValue(byte[] key, byte[] value, long largeLength) {
     return new KeyValue(key, NOT_HERE, length);
   }
 
-  /** Whether the value is a large one, so that this entry does not hold its bytes. */
+  /** Whether the value is large, so that this entry does not hold its bytes. */
   public boolean isLarge() {
     return largeLength >= 0;
   }
 
-  /** The length of the value, in bytes, of a large one too. */
+  /** The length of the value in bytes, also for a large value. */
   public long valueLength() {
     return isLarge() ? largeLength : value.length;
   }
@@ -59,7 +59,8 @@ public record KeyValue(byte[] key, byte[] value, long largeLength) {
   /**
    * The value.
    *
-   * @throws LargeValueException if it {@link #isLarge}: it must not be mistaken for an empty one
+   * @throws LargeValueException if it {@link #isLarge}: a large value must not be mistaken for an
+   *     empty value
    */
   @Override
   public byte[] value() {

@@ -23,20 +23,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * A replicated map with keys and values of your own types. It is a view of all keys of a {@link
  * ReplicatedKv} that begin with a prefix, so it costs nothing to make, holds nothing in memory, and
- * shows what every other replica shows.
+ * shows the same entries on every replica.
  *
  * <p>Each method is one call of the store, and keeps the promises that {@link ReplicatedKv} makes
  * for writes, reads, deadlines, errors and threads. {@link #putIfAbsent}, {@link #replace} and
- * {@link #remove(Object, Object)} are {@link Update updates}, which the log decides. {@link
- * #compute} and {@link #merge} are transactions, whose function may run more than once. Several
- * calls belong together in {@link #in}.
+ * {@link #remove(Object, Object)} are {@link Update updates}, which are evaluated in the order of
+ * the log. {@link #compute} and {@link #merge} are transactions, whose function may run more than
+ * once. To make several calls atomic, use {@link #in}.
  *
  * <p>{@code replace}, {@code compute} and {@code merge} keep the expiry of the value, unless they
- * are given a time to live. {@code put} replaces the expiry with the value.
+ * are given a time to live. {@code put} replaces both the value and its expiry.
  *
- * <p>No prefix of a map may begin with that of another; let each end with a separator, such as a
- * slash. A value is never null. If bytes in the store cannot be decoded, the call ends with {@link
- * CodecException}, which names the key.
+ * <p>The prefix of a map must not begin with the prefix of another map; end each prefix with a
+ * separator, such as a slash. A value is never null. If bytes in the store cannot be decoded, the
+ * call ends with {@link CodecException}, which names the key.
  *
  * <p>An asynchronous call encodes its keys and values before it returns, so you may change them
  * afterwards. Its function gets copies that the codecs have decoded.
@@ -59,19 +59,19 @@ public final class KvMap<K, V> {
   }
 
   /**
-   * The same map, but each of its writes commits only if the guard still stands then, see {@link
-   * ReplicatedKv#guardedBy}. {@link #clear} cannot be guarded.
+   * The same map, but each of its writes commits only if the guard still holds at the commit, see
+   * {@link ReplicatedKv#guardedBy}. {@link #clear} cannot be guarded.
    */
   public KvMap<K, V> guardedBy(Guard guard) {
     return new KvMap<>(kv.guardedBy(guard), format);
   }
 
   /**
-   * Opens a copy of this map in memory that follows the store. Returns when it is complete; a
+   * Opens a copy of this map in memory that follows the store. Returns when the copy is complete; a
    * million entries take seconds.
    *
-   * @param limit of entries in the copy
-   * @throws UnavailableException if it is not complete in time
+   * @param limit the maximum number of entries in the copy
+   * @throws UnavailableException if the copy is not complete in time
    * @throws OverloadedException if there are more entries than the limit, or the replica has no
    *     room for another watch
    */
@@ -87,12 +87,12 @@ public final class KvMap<K, V> {
     }
   }
 
-  /** The entry as the store gets it. Leases call this, see {@code MapEntryBytes}. */
+  /** The entry in its encoded form. Leases call this, see {@code MapEntryBytes}. */
   KeyValue bytes(K key, V value) {
     return new KeyValue(format.key(key), format.value(value).clone());
   }
 
-  /** All guards of this map as one; null if it has none. Leases call this, too. */
+  /** All guards of this map combined into one guard; null if it has none. Leases call this, too. */
   @Nullable Guard guard() {
     return kv instanceof GuardedKv ? tx -> GuardedKv.checkGuards(kv, tx) : null;
   }
@@ -112,10 +112,10 @@ public final class KvMap<K, V> {
   }
 
   /**
-   * The map inside a transaction, beside others. A {@link #guardedBy guard} of the map is checked
-   * in that transaction, at the map's first write.
+   * A view of this map inside a transaction, which may use other maps too. A {@link #guardedBy
+   * guard} of the map is checked in that transaction, at the map's first write.
    *
-   * @throws InvalidArgumentException if the transaction is of another store, see {@link
+   * @throws InvalidArgumentException if the transaction belongs to another store, see {@link
    *     ReplicatedKv#owns}
    */
   public TransactionMap<K, V> in(Transaction transaction) {
@@ -134,7 +134,7 @@ public final class KvMap<K, V> {
     return format.toValueOrNull(stored, kv.get(stored, options));
   }
 
-  /** The newest value, linearizable; the other one when there is none. */
+  /** The newest value, linearizable; {@code otherwise} when there is none. */
   public V getOrDefault(K key, V otherwise) {
     V found = get(key);
     return found == null ? otherwise : found;
@@ -146,7 +146,8 @@ public final class KvMap<K, V> {
   }
 
   /**
-   * The values of these keys, all from one state, in the order of the keys; without absent ones.
+   * The values of these keys, all from one state, in the order of the keys; absent keys are left
+   * out.
    */
   public Map<K, V> getAll(Collection<? extends K> keys) {
     Given.notNull(keys, "keys");
@@ -170,14 +171,14 @@ public final class KvMap<K, V> {
     return kv.put(format.key(key), format.value(value));
   }
 
-  /** Writes a value that expires so long after its commit. */
+  /** Writes a value that expires {@code timeToLive} after its commit. */
   public Commit put(K key, V value, Duration timeToLive) {
     return kv.put(format.key(key), format.value(value), timeToLive);
   }
 
   /**
-   * Writes all these values as one commit: all or none, visible together. If there are none,
-   * nothing is written: the result has the newest timestamp and {@link LogPosition#NONE}.
+   * Writes all these values as one commit: all or none, visible together. If {@code entries} is
+   * empty, nothing is written: the result has the newest timestamp and {@link LogPosition#NONE}.
    */
   public Commit putAll(Map<? extends K, ? extends V> entries) {
     Given.notNull(entries, "entries");
@@ -189,13 +190,16 @@ public final class KvMap<K, V> {
         : kv.write(mutations);
   }
 
-  /** Writes a value if the key has none; returns the value that it has, or null. */
+  /** Writes a value if the key has none; returns the existing value, or null. */
   public @Nullable V putIfAbsent(K key, V value) {
     Update put = Update.putIfAbsent(format.key(key), format.value(value));
     return orByReading(() -> present(put, kv.update(put)), map -> map.putIfAbsent(key, value));
   }
 
-  /** The same, with a value that expires so long after its commit. */
+  /**
+   * As {@link #putIfAbsent(Object, Object)}; the new value expires {@code timeToLive} after its
+   * commit.
+   */
   public @Nullable V putIfAbsent(K key, V value, Duration timeToLive) {
     Update put =
         Update.putIfAbsent(format.key(key), format.value(value)).withTimeToLive(timeToLive);
@@ -207,13 +211,16 @@ public final class KvMap<K, V> {
     return format.toValueOrNull(put.key(), result.found());
   }
 
-  /** Writes a value if the key has this other one; false if it has not. */
+  /** Writes a value if the key has the expected value; returns false otherwise. */
   public boolean replace(K key, V expected, V value) {
     return compare(
         replacing(key, expected, value), expected, map -> map.replace(key, expected, value));
   }
 
-  /** The same, with a value that expires so long after its commit. */
+  /**
+   * As {@link #replace(Object, Object, Object)}; the new value expires {@code timeToLive} after its
+   * commit.
+   */
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
     return compare(
         replacing(key, expected, value).withTimeToLive(timeToLive),
@@ -226,7 +233,10 @@ public final class KvMap<K, V> {
     return Update.compareAndSet(format.key(key), format.value(expected), format.value(value));
   }
 
-  /* The log compares bytes. If other bytes are an equal value, a transaction compares the values. */
+  /*
+   * The log compares bytes. If the bytes differ but decode to an equal value, a transaction
+   * compares the values.
+   */
   private boolean compare(
       Update update, V expected, Function<TransactionMap<K, V>, Boolean> byValue) {
     Supplier<Boolean> inTheLog =
@@ -254,7 +264,9 @@ public final class KvMap<K, V> {
     return kv.delete(format.key(key));
   }
 
-  /** Removes this value; false if the key has another one, or none. */
+  /**
+   * Removes the entry if it has the expected value; returns false if it has another value, or none.
+   */
   public boolean remove(K key, V expected) {
     Given.notNull(expected, "expected");
     return compare(
@@ -274,7 +286,10 @@ public final class KvMap<K, V> {
     return transact(map -> map.compute(key, function));
   }
 
-  /** The same, with a new value that expires so long after its commit. */
+  /**
+   * As {@link #compute(Object, BiFunction)}; the new value expires {@code timeToLive} after its
+   * commit.
+   */
   public @Nullable V compute(
       K key,
       BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
@@ -288,7 +303,10 @@ public final class KvMap<K, V> {
     return transact(map -> map.merge(key, value, function));
   }
 
-  /** The same, with a new value that expires so long after its commit. */
+  /**
+   * As {@link #merge(Object, Object, BiFunction)}; the new value expires {@code timeToLive} after
+   * its commit.
+   */
   public @Nullable V merge(
       K key,
       V value,
@@ -303,7 +321,8 @@ public final class KvMap<K, V> {
   }
 
   /**
-   * Lets the value expire so long from now, sooner or later than before; false if there is none.
+   * Makes the value expire {@code timeToLive} from now, which may be sooner or later than before;
+   * returns false if the key has no value.
    */
   public boolean expireAfter(K key, Duration timeToLive) {
     return kv.update(Update.expireAfter(format.key(key), timeToLive)).isApplied();
@@ -314,23 +333,26 @@ public final class KvMap<K, V> {
    * may end with the store's exceptions. A null key or value is a NullPointerException.
    *
    * <p>Each call on one key is atomic, and a function may run more than once. {@code put} and
-   * {@code remove} return the earlier value, so they are transactions and cost more than here.
-   * {@code size} walks over all entries. An iterator reads one state, as {@link #stream()} does.
+   * {@code remove} return the earlier value, so they are transactions and cost more than those of
+   * {@code KvMap}. {@code size} scans all entries. An iterator reads one state, as {@link
+   * #stream()} does.
    */
   public ConcurrentMap<K, V> asMap() {
     return new ConcurrentKvMap<>(this);
   }
 
   /**
-   * All entries in the order of their keys, read from one state while the stream goes on. It needs
-   * no close, and its memory does not grow with the map. It throws {@link
-   * ReadTimestampCompactedException} if it goes on for longer than the store's retention.
+   * All entries in the order of their keys, read from one snapshot as the stream is consumed. The
+   * stream need not be closed, and its memory does not grow with the map. It throws {@link
+   * ReadTimestampCompactedException} if it is consumed for longer than the store's retention.
    */
   public Stream<Map.Entry<K, V>> stream() {
     return stream(null, null);
   }
 
-  /** As {@link #stream()}, from one key to another, without that one; null is no bound. */
+  /**
+   * As {@link #stream()}, from {@code from}, inclusive, to {@code to}, exclusive; null is no bound.
+   */
   public Stream<Map.Entry<K, V>> stream(@Nullable K from, @Nullable K to) {
     return stream(format.range(from, to), false);
   }
@@ -345,12 +367,14 @@ public final class KvMap<K, V> {
         .map(format::toEntry);
   }
 
-  /** How many entries there are. It walks over all of them. */
+  /** The number of entries. This call scans all of them. */
   public long size() {
     return size(null, null);
   }
 
-  /** How many entries there are from one key to another, without that one; null is no bound. */
+  /**
+   * The number of entries from {@code from}, inclusive, to {@code to}, exclusive; null is no bound.
+   */
   public long size(@Nullable K from, @Nullable K to) {
     long size = 0;
     try (MvccCursor cursor = kv.openCursor(format.range(from, to))) {

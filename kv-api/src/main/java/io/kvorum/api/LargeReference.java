@@ -3,7 +3,7 @@ package io.kvorum.api;
 
 /**
  * Stands in for a large value in the store; the bytes are in state records. Only a state machine
- * uses it. No user's value is ever mistaken for a reference.
+ * uses it. A user's value is never mistaken for a reference.
  *
  * <p>Example: {@link RaftBatch}.
  *

@@ -5,13 +5,13 @@ import java.io.InputStream;
 
 /**
  * A value that is read as a stream, see {@link ReplicatedKv#openStream}. The stream shows one
- * version of its key, whatever is written, deleted or collected meanwhile. It keeps that version on
- * disk until it is closed, and takes a few hundred KiB of memory.
+ * version of its key, regardless of later writes, deletes and garbage collection. It keeps that
+ * version on disk until it is closed, and takes a few hundred KiB of memory.
  *
  * <p>A read throws {@link java.io.IOException} after the stream or its node was closed, and after
- * the replica got a copy of the whole store from another one. Open the value again then, here or
- * elsewhere. A read throws {@link StoreCorruptException} if the stored bytes are damaged. Use it
- * from one thread at a time.
+ * the replica has installed a checkpoint from another replica. Open the value again then, on this
+ * or another node. A read throws {@link StoreCorruptException} if the stored bytes are damaged. Use
+ * the stream from one thread at a time.
  *
  * <pre>{@code
  * try (LargeValue value = kv.openStream(key)) {

@@ -20,7 +20,7 @@ public final class LargeValueException extends KvException {
 
   private static final long serialVersionUID = 1L;
 
-  /** A key may have 64 KiB: enough of it to know it by. */
+  /** A key may have 64 KiB; the message shows only enough bytes to identify it. */
   private static final int SHOWN_BYTES = 64;
 
   private final long length;

@@ -4,7 +4,7 @@ package io.kvorum.api;
 import java.time.Duration;
 
 /**
- * The store has answered, and others have held the lock for the whole wait. Any other {@link
+ * The store has responded, but the lock had other holders for the whole wait. Any other {@link
  * UnavailableException} of a lock means that the store was not reached.
  *
  * <pre>{@code

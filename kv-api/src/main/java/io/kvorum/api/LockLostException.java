@@ -3,7 +3,7 @@ package io.kvorum.api;
 
 /**
  * The holder of a lock had lost it before its guarded write, and the next holder may have written
- * since. Nothing was written. Stop the work, or take the lock again and read anew.
+ * since. Nothing was written. Stop the work, or take the lock again and repeat the reads.
  *
  * <p>Example: {@link ConflictException}.
  */

@@ -6,7 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the entries of a {@link KvMap} stand in the store: a prefix, the key's bytes; the value's.
+ * The encoding of a {@link KvMap} in the store: a key is the prefix and the encoded key, and a
+ * value is the encoded value.
  */
 final class MapFormat<K, V> {
 
@@ -70,13 +71,16 @@ final class MapFormat<K, V> {
     return Map.entry(toKey(entry.key()), toValue(entry.key(), entry.value()));
   }
 
-  /** Whether these stored bytes are this value, for codecs too that write one value in two ways. */
+  /**
+   * Whether the stored bytes decode to this value, even if the codec has two encodings for one
+   * value.
+   */
   boolean isValue(byte[] key, byte @Nullable [] stored, V value) {
     return stored != null
         && (Arrays.equals(stored, value(value)) || value.equals(toValue(key, stored)));
   }
 
-  /** The same for the value that an update expects. */
+  /** As {@link #isValue}, for the value that an update expects. */
   boolean isExpected(Update update, byte @Nullable [] stored) {
     return stored != null
         && (Arrays.equals(stored, update.expected())
@@ -84,8 +88,8 @@ final class MapFormat<K, V> {
   }
 
   /**
-   * A key as it was when it was encoded. A string cannot have changed, and a codec such as a hash
-   * cannot decode: then it is the key itself.
+   * A copy of a key, decoded from its bytes. Returns the key itself if it is a string, which is
+   * immutable, or if the codec cannot decode, such as a hash.
    */
   K copyOf(K key, byte[] stored) {
     try {
@@ -95,7 +99,10 @@ final class MapFormat<K, V> {
     }
   }
 
-  /** Whether two values are the same, for types too whose {@code equals} does not tell: arrays. */
+  /**
+   * Whether two values are equal, also for types such as arrays, whose {@code equals} compares
+   * identity.
+   */
   boolean isSame(V one, V other) {
     return one.equals(other) || Arrays.equals(value(one), value(other));
   }
@@ -109,7 +116,7 @@ final class MapFormat<K, V> {
     return KeyRange.prefix(prefix);
   }
 
-  /** Those from one key to another, without that one; null is no bound. */
+  /** The keys from {@code from}, inclusive, to {@code to}, exclusive; null is no bound. */
   KeyRange range(@Nullable K from, @Nullable K to) {
     KeyRange all = range();
     return new KeyRange(from == null ? all.start() : key(from), to == null ? all.end() : key(to));

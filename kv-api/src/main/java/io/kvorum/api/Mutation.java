@@ -32,21 +32,21 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
   /**
    * Writes a value that expires.
    *
-   * @param expireAt the timestamp from which it is invisible, counted as a commit's: milliseconds
-   *     since 1970 times 65,536. 0 for never. A replicated store refuses one that has been over for
-   *     ten seconds, and one that looks like a time in another unit, such as
-   *     System.currentTimeMillis()
+   * @param expireAt the timestamp from which it is invisible, in the unit of commit timestamps:
+   *     milliseconds since 1970 times 65,536. 0 for never. A replicated store refuses a timestamp
+   *     that passed ten seconds ago or earlier, and a timestamp that looks like a time in another
+   *     unit, such as System.currentTimeMillis()
    */
   static Mutation put(byte[] key, byte[] value, long expireAt) {
     return new Put(copy(key), copy(value), expireAt);
   }
 
   /**
-   * Writes a value that expires some time after its commit. The time is that of the log, so no
-   * clock of yours counts, nor how long the write is under way.
+   * Writes a value that expires some time after its commit. The clock of the log measures the time,
+   * so neither the caller's clock nor the duration of the write matters.
    *
    * @param timeToLive from 1 ms to {@value #LONGEST_LIFE_YEARS} years
-   * @throws InvalidArgumentException if it is another one
+   * @throws InvalidArgumentException if {@code timeToLive} is outside that range
    */
   static Mutation put(byte[] key, byte[] value, Duration timeToLive) {
     Given.notNull(timeToLive, "timeToLive");
@@ -71,7 +71,7 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
    * See {@link Mutation#put(byte[], byte[], long)} and {@link Mutation#put(byte[], byte[],
    * Duration)}.
    *
-   * @param expireAt 0 beside a time to live
+   * @param expireAt 0 if a time to live is given
    * @param timeToLiveMillis counted from the commit; 0 for none
    */
   record Put(byte[] key, byte[] value, long expireAt, long timeToLiveMillis) implements Mutation {
@@ -83,7 +83,10 @@ public sealed interface Mutation permits Mutation.Put, Mutation.Delete {
       this(key, value, expireAt, 0);
     }
 
-    /** The timestamp from which the value is invisible if it commits at this one; 0 for never. */
+    /**
+     * The timestamp from which the value is invisible if it commits at {@code commitTs}; 0 for
+     * never.
+     */
     public long expireAt(long commitTs) {
       if (timeToLiveMillis == 0) {
         return expireAt;

@@ -2,9 +2,9 @@
 package io.kvorum.api;
 
 /**
- * Walks over the visible keys of a range at one point in time. Use it from one thread at a time,
- * and close it. When its store closes or gets another content, the cursor is closed too, and every
- * call except {@link #close()} throws {@link IllegalStateException}.
+ * Iterates over the visible keys of a range at one point in time. Use it from one thread at a time,
+ * and close it. When its store closes or the content of the store is replaced, the cursor is closed
+ * too, and every call except {@link #close()} throws {@link IllegalStateException}.
  *
  * <pre>{@code
  * try (MvccCursor cursor = kv.openCursor(range)) {
@@ -22,9 +22,9 @@ public interface MvccCursor extends AutoCloseable {
   boolean next();
 
   /**
-   * The timestamp that was read at: the cursor shows all commits up to it and none above. A {@link
-   * ReplicatedKv#watch(KeyRange, long) watch} after it goes on without a gap. A cursor of another
-   * maker may throw UnsupportedOperationException.
+   * The read timestamp: the cursor shows all commits up to it and none above. A {@link
+   * ReplicatedKv#watch(KeyRange, long) watch} after this timestamp continues without a gap. A
+   * third-party cursor may throw UnsupportedOperationException.
    */
   default long readTimestamp() {
     throw new UnsupportedOperationException(
@@ -41,7 +41,7 @@ public interface MvccCursor extends AutoCloseable {
    */
   byte[] value();
 
-  /** Whether the current value is a large one, which is not loaded into an array. */
+  /** Whether the current value is large. A large value is not loaded into an array. */
   default boolean isLarge() {
     return false;
   }
@@ -51,7 +51,7 @@ public interface MvccCursor extends AutoCloseable {
     return value().length;
   }
 
-  /** The current key and value, without the bytes of a large one. */
+  /** The current key and value; for a large value, without its bytes. */
   default KeyValue entry() {
     return isLarge() ? KeyValue.large(key(), valueLength()) : new KeyValue(key(), value());
   }
@@ -60,8 +60,8 @@ public interface MvccCursor extends AutoCloseable {
   long commitTs();
 
   /**
-   * The timestamp from which the current value is invisible; 0 for never. A cursor of another maker
-   * may throw UnsupportedOperationException.
+   * The timestamp from which the current value is invisible; 0 for never. A third-party cursor may
+   * throw UnsupportedOperationException.
    */
   default long expireAt() {
     throw new UnsupportedOperationException("this cursor does not tell when a value expires");

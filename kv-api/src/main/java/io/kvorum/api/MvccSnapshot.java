@@ -4,9 +4,9 @@ package io.kvorum.api;
 import java.io.OutputStream;
 
 /**
- * One point in time of a store: all versions, tombstones and expiries, the watermark, {@code
- * lastCommitTs} and the applied position. It keeps them on disk until it is closed. The store
- * closes it at the latest.
+ * A read view of a store at one point in time: all versions, tombstones and expiries, the
+ * watermark, {@code lastCommitTs} and the applied position. The snapshot keeps this data on disk
+ * until it is closed. Closing the store closes its snapshots.
  *
  * <pre>{@code
  * try (MvccSnapshot snapshot = store.snapshot();
@@ -23,9 +23,9 @@ public interface MvccSnapshot extends AutoCloseable {
   /**
    * Writes the whole state as a self-checking stream (magic, version, records, count, checksum, end
    * mark), in memory that does not grow with the data. May be called more than once. The caller
-   * flushes and closes {@code out}. A stream that stalls holds up nobody else. If the snapshot or
-   * the store is closed meanwhile, or the store gets another content, no further write to {@code
-   * out} begins.
+   * flushes and closes {@code out}. A stream that stalls blocks no other call. If the snapshot or
+   * the store is closed meanwhile, or the content of the store is replaced, no further write to
+   * {@code out} begins.
    *
    * @throws java.io.UncheckedIOException if {@code out} fails
    * @throws IllegalStateException if the snapshot or the store is closed, or the content replaced

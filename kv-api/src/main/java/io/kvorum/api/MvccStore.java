@@ -17,29 +17,29 @@ import org.jspecify.annotations.Nullable;
  *       #applyMutations}, {@link #deletePrefixAt}, {@link #setMinRetainedTs}): when the call
  *       returns, the write is fsynced, whatever {@link #syncMode()} says;
  *   <li>the <i>raft</i> family ({@link #applyMutationsRaft}, {@link #deletePrefixAtRaft}, {@link
- *       #openRaftBatch}): durable as {@link #syncMode()} says. Only a Ratis state machine calls it,
- *       because only a write that a Raft log can replay may skip its fsync.
+ *       #openRaftBatch}): durable as {@link #syncMode()} says. Only a Ratis state machine calls
+ *       this family, because only a write that a Raft log can replay may skip its fsync.
  * </ul>
  *
  * <p><b>Visibility.</b> The newest version with {@code commitTs <= readTs} decides alone: a
  * tombstone, or a version with {@code expireAt != 0 && expireAt <= readTs}, hides the key even when
- * an older version lives. An empty value is a value. Versions may be written in any order of
- * timestamps; a write at an existing (key, timestamp) replaces it.
+ * an older version exists. An empty value is a value. Versions may be written in any order of
+ * timestamps; a write at an existing (key, timestamp) replaces that version.
  *
  * <p><b>Keys</b> are any bytes, 1 to {@value #MAX_KEY_BYTES} of them, in unsigned lexicographic
- * order. Reads accept the empty key and answer that it is absent.
+ * order. Reads accept the empty key and report it as absent.
  *
  * <p><b>Refusals.</b> A bad argument (null, empty or oversized key, oversized value, timestamp
  * outside {@code 0..Long.MAX_VALUE}) ends the call with an {@link InvalidArgumentException} that
  * names the limit. So does a write with {@code commitTs <= minRetainedTs()}, unless that watermark
- * is 0. A refused call writes nothing, and the store goes on. It also goes on when a stream, a list
- * or a callback of the caller throws.
+ * is 0. A refused call writes nothing, and the store stays usable. The store also stays usable when
+ * a stream, a list or a callback of the caller throws.
  *
  * <p><b>Threads.</b> All methods may be called from any thread. Writers run one after the other;
  * readers never wait for writers, except as {@link #put} says. Every method may block on disk I/O.
  *
- * <p><b>Failures.</b> The first failed write or sync stops the store: it and every later call throw
- * {@link StoreFailedException}. After {@link #close()} every call throws {@link
+ * <p><b>Failures.</b> The first failed write or sync stops the store: that call and every later
+ * call throw {@link StoreFailedException}. After {@link #close()} every call throws {@link
  * IllegalStateException}.
  *
  * <pre>{@code
@@ -55,9 +55,9 @@ import org.jspecify.annotations.Nullable;
 public interface MvccStore extends AutoCloseable {
 
   /**
-   * As a read timestamp: the newest version. Every expiry lies below it, so it never shows a value
-   * that has an expiry. To see such values, read at a present timestamp, such as {@link
-   * #lastCommitTs()}.
+   * As a read timestamp: the newest version. Every expiry lies below it, so a read at this
+   * timestamp never shows a value that has an expiry. To see such values, read at a present
+   * timestamp, such as {@link #lastCommitTs()}.
    */
   long LATEST = Long.MAX_VALUE;
 
@@ -77,11 +77,11 @@ public interface MvccStore extends AutoCloseable {
   }
 
   /**
-   * Writes one value over the last one, fsynced on return. The store chooses the timestamp in the
-   * same step as it writes: above the watermark, and above every commit timestamp that a caller has
-   * given or seen. So the write conflicts with an {@link #applyMutations} that began at {@link
-   * #lastCommitTs} before it, and a read at that timestamp repeats. Only {@link #LATEST} has no
-   * timestamp above it: after a commit there, the write replaces the version.
+   * Writes one value over the previous value, fsynced on return. The store chooses the timestamp in
+   * the same step as it writes: above the watermark, and above every commit timestamp that a caller
+   * has given or seen. So the write conflicts with an {@link #applyMutations} that began at {@link
+   * #lastCommitTs} before it, and a read at that timestamp is repeatable. Only {@link #LATEST} has
+   * no timestamp above it: after a commit there, the write replaces the version.
    *
    * <p>A series of these writes shares one timestamp, and so leaves no old versions behind. The
    * series ends when the store is closed, with any other write or a snapshot, and with a call that
@@ -89,7 +89,7 @@ public interface MvccStore extends AutoCloseable {
    * Such a call waits for a write of the series that is under way. The versions of an earlier
    * series stay until the next {@link #compact}.
    *
-   * <p>A store of another maker must override this method and {@link #delete}, or pass them on. The
+   * <p>A third-party store must override this method and {@link #delete}, or delegate them. The
    * default takes a new timestamp each time, and is not safe beside other writers.
    */
   default void put(byte[] key, byte[] value) {
@@ -139,8 +139,8 @@ public interface MvccStore extends AutoCloseable {
   List<KeyValue> reverseScanAt(KeyRange range, int limit, long ts);
 
   /**
-   * Opens a cursor over the visible keys of the range, before its first one. It sees one point in
-   * time however long it lives, in memory that does not grow with the data.
+   * Opens a cursor over the visible keys of the range, positioned before the first key. The cursor
+   * sees one point in time however long it lives, in memory that does not grow with the data.
    *
    * @throws ReadTimestampCompactedException if {@code ts < minRetainedTs()}; an open cursor is not
    *     disturbed when the watermark rises later
@@ -155,15 +155,18 @@ public interface MvccStore extends AutoCloseable {
 
   /**
    * The highest commit timestamp written so far; 0 in a new store. All writes up to it are visible,
-   * so a read at this timestamp can be repeated, as long as nobody writes into the past. A write
-   * under way may be visible before this value rises.
+   * so a read at this timestamp can be repeated, as long as no caller writes at or below it. A
+   * write under way may be visible before this value rises.
    */
   long lastCommitTs();
 
   /** The watermark: the lowest timestamp that can be read. */
   long minRetainedTs();
 
-  /** How many writes were refused with a conflict since the store was opened: a copy, by class. */
+  /**
+   * The number of writes that were refused with a conflict since the store was opened: a copy, by
+   * class.
+   */
   Map<ConflictClass, Long> writeConflictCounts();
 
   // ---- direct family: fsynced on return, whatever the sync mode -----------------------------
@@ -183,15 +186,15 @@ public interface MvccStore extends AutoCloseable {
    * (0 clears it).
    *
    * @return false, and nothing written, when nothing is visible
-   * @throws LargeValueException if the visible value is a large one
+   * @throws LargeValueException if the visible value is large
    */
   boolean expireAt(byte[] key, long expireAt, long commitTs);
 
   /**
-   * Checks, then writes all mutations at {@code commitTs}, or none. First the written keys, in
-   * order, then {@code readKeys}, in order: one whose {@link #latestCommitTs} is above {@code
-   * startTs} is a conflict. The last mutation of a key wins. An empty mutation list still checks
-   * its reads.
+   * Checks, then writes all mutations at {@code commitTs}, or none. The written keys are checked
+   * first, then {@code readKeys}, each in order. A key whose {@link #latestCommitTs} is above
+   * {@code startTs} is a conflict. The last mutation of a key wins. An empty mutation list still
+   * checks its reads.
    *
    * @throws WriteConflictException naming the first conflicting key; counted once
    * @throws InvalidArgumentException also if {@code commitTs < startTs}
@@ -234,9 +237,9 @@ public interface MvccStore extends AutoCloseable {
       LogPosition position, byte[] prefix, byte @Nullable [] excludePrefix, long commitTs);
 
   /**
-   * Opens the grouped form: many log entries, one write, one position. While it is open no other
-   * write runs; the caller's thread must commit or close it, and until then it may only read: a
-   * write or snapshot of it on the store would wait for itself and is an {@link
+   * Opens a batch: many log entries, one write, one position. While the batch is open no other
+   * write runs. The caller's thread must commit or close the batch, and until then may only read
+   * the store: a write or a snapshot by that thread would wait for itself and is an {@link
    * IllegalStateException}.
    */
   RaftBatch openRaftBatch();
@@ -252,9 +255,9 @@ public interface MvccStore extends AutoCloseable {
    * Raises the watermark to {@code minTs}, durably, then deletes all versions that no read at or
    * above it can see. Of each key these are all versions at or below {@code minTs} except the
    * newest, and the newest one too if it is a tombstone or expired at {@code minTs}. Runs beside
-   * reads and writes, in small batches, at a cost that follows the garbage. A lower target does
-   * nothing. An equal one finishes the work that a crash, a cancel or {@link #setMinRetainedTs} has
-   * left.
+   * reads and writes, in small batches, at a cost that depends on the amount of garbage. A lower
+   * target does nothing. An equal target finishes the work that a crash, a cancel or {@link
+   * #setMinRetainedTs} has left.
    *
    * @throws CancelledException when {@code cancel} says so, between two batches; the next call
    *     continues
@@ -262,15 +265,15 @@ public interface MvccStore extends AutoCloseable {
   void compact(long minTs, Cancellation cancel);
 
   /**
-   * Takes a snapshot of this moment. It writes nothing before {@link MvccSnapshot#writeTo}. It
-   * waits for a write that is under way, and for an open raft batch.
+   * Takes a snapshot of the current state. It writes nothing before {@link MvccSnapshot#writeTo}.
+   * It waits for a write that is under way, and for an open raft batch.
    */
   MvccSnapshot snapshot();
 
   /**
    * Replaces the whole content with that of a stream written by {@link MvccSnapshot#writeTo}, of
    * this or another kind of store. All or nothing, through a crash at any point too: a stream that
-   * is empty, cut, or damaged in any bit is refused and the old content stays.
+   * is empty, truncated, or damaged in any bit is refused and the old content stays.
    *
    * <p>Open cursors and snapshots are closed. {@code in} is read to its end and not closed.
    *
@@ -285,7 +288,7 @@ public interface MvccStore extends AutoCloseable {
   /**
    * Waits for running calls, closes open cursors, snapshots and batches, then the store.
    * Idempotent. From inside one of the store's own calls (a {@link Cancellation}, the stream of a
-   * restore) it is an {@link IllegalStateException}, and the store stays open.
+   * restore) this call throws an {@link IllegalStateException}, and the store stays open.
    */
   @Override
   void close();

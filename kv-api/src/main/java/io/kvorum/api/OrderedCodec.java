@@ -114,7 +114,7 @@ record OrderedCodec<T>(int length, Function<T, byte[]> encoder, Function<ByteBuf
     return rest;
   }
 
-  /* Half a pair of surrogates is no text. String.getBytes would make one key of many. */
+  /* An unpaired surrogate is invalid. String.getBytes would map many such strings to one key. */
   private static byte[] toUtf8(String text) {
     try {
       return rest(StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text)));

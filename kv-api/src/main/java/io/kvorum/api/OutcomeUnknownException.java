@@ -16,7 +16,7 @@ public final class OutcomeUnknownException extends KvException {
 
   private final @Nullable RequestId requestId;
 
-  /** Of a write that has no name. */
+  /** Creates the exception for a write that has no request id. */
   public OutcomeUnknownException(String message, @Nullable Throwable cause) {
     super(message, cause);
     this.requestId = null;

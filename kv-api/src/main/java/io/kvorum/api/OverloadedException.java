@@ -19,7 +19,7 @@ public final class OverloadedException extends TryLaterException {
     this.retryAfter = retryAfter;
   }
 
-  /** A hint how long to wait. */
+  /** A hint for how long to wait before trying again. */
   @Override
   public Duration retryAfter() {
     return retryAfter;

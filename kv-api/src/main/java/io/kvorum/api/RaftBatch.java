@@ -6,9 +6,10 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For the state machine: many log entries, written as one. Data, {@code lastCommitTs} and the
- * applied position of the whole group are a single write. Used by one thread. Its reads and
- * conflict checks see its own earlier writes; nobody else sees any of them before {@link #commit}.
+ * For the state machine: many log entries, written as one batch. Data, {@code lastCommitTs} and the
+ * applied position of the whole batch are a single write. Used by one thread. Its reads and
+ * conflict checks see its own earlier writes; no other reader sees those writes before {@link
+ * #commit}.
  *
  * <p>A call that is refused (a conflict, a bad argument) leaves the batch as it was before that
  * call, so the batch can go on with the next entry.
@@ -29,8 +30,8 @@ public interface RaftBatch extends AutoCloseable {
 
   /**
    * The timestamp from which the value that is visible at {@code ts} is invisible, the batch's own
-   * earlier writes included; 0 if it never expires, or there is none. A batch of another maker may
-   * throw UnsupportedOperationException.
+   * earlier writes included; 0 if it never expires, or there is none. A third-party batch may throw
+   * UnsupportedOperationException.
    */
   default long expiryAt(byte[] key, long ts) {
     throw new UnsupportedOperationException("this batch does not tell when a value expires");
@@ -43,15 +44,15 @@ public interface RaftBatch extends AutoCloseable {
   long lastCommitTs();
 
   /**
-   * About how much memory the batch holds, in bytes, including the old versions that it moves. End
-   * a group of entries before this grows large.
+   * About how much memory the batch holds, in bytes, including the old versions that it moves.
+   * Commit the batch before this number grows large.
    */
   long approximateBytes();
 
   /**
    * Says which keys later calls will touch, so that the store may read them ahead. Changes nothing
-   * but the time that those calls take and {@link #approximateBytes()}. A bounded part is read.
-   * Refuses no key: the call that uses a bad one does.
+   * but the time that those calls take and {@link #approximateBytes()}. The store reads only a
+   * bounded amount ahead. A bad key is refused not here, but by the call that uses it.
    */
   void prefetch(List<byte[]> keys);
 
@@ -64,7 +65,7 @@ public interface RaftBatch extends AutoCloseable {
       List<Mutation> mutations, List<byte[]> readKeys, long startTs, long commitTs);
 
   /**
-   * Writes one version whose bytes stand in state records, without a conflict check.
+   * Writes one version whose bytes are stored in state records, without a conflict check.
    *
    * @param expireAt the timestamp from which the version is invisible; 0 for never
    */
@@ -78,13 +79,13 @@ public interface RaftBatch extends AutoCloseable {
 
   /**
    * Finds the first conflict of a transaction. A conflict is a value here, not an exception,
-   * because every replica meets every one. Checks the arguments, then the written keys, then the
-   * keys that were read, as {@link #applyMutationsRaft} does. A value that could be read at {@code
-   * startTs} and has expired at {@code commitTs} is a conflict, too. Writes nothing, and counts the
-   * conflict.
+   * because every replica meets every conflict. Checks the arguments, then the written keys, then
+   * the keys that were read, as {@link #applyMutationsRaft} does. A value that could be read at
+   * {@code startTs} and has expired at {@code commitTs} is a conflict, too. Writes nothing, and
+   * counts the conflict.
    *
-   * @param startTs at or above {@link #minRetainedTs}: below it dead keys may be gone without a
-   *     trace
+   * @param startTs at or above {@link #minRetainedTs}: below the watermark, dead keys may be gone
+   *     without a trace
    * @return null when there is no conflict
    * @throws InvalidArgumentException as {@link #applyMutationsRaft}
    * @throws ReadTimestampCompactedException if {@code startTs < minRetainedTs()}
@@ -103,19 +104,21 @@ public interface RaftBatch extends AutoCloseable {
    * The first key of the range that has changed since {@code ts}, or has expired at {@code until};
    * null when there is none. A key has changed if its {@link #latestCommitTs} is above {@code ts},
    * tombstones and the batch's own writes included. Costs a step for every key of the range up to
-   * the one that is found, live or dead, with none of their history.
+   * the first changed key, live or dead, but none for older versions.
    *
-   * @param ts at or above {@link #minRetainedTs}: below it dead keys may be gone without a trace
+   * @param ts at or above {@link #minRetainedTs}: below the watermark, dead keys may be gone
+   *     without a trace
    * @param maxKeys the most keys of the range that may be visible at {@code ts}
-   * @throws InvalidArgumentException if more than {@code maxKeys} are passed on the way; the answer
-   *     is the same on every store with the same content, whatever was collected
+   * @throws InvalidArgumentException if more than {@code maxKeys} keys are passed during the
+   *     search; the answer is the same on every store with the same content, regardless of garbage
+   *     collection
    * @throws ReadTimestampCompactedException if {@code ts < minRetainedTs()}
    */
   byte @Nullable [] firstKeyChanged(KeyRange range, long ts, long until, int maxKeys);
 
   /**
-   * Lets time pass without data: {@link #lastCommitTs} is at least {@code commitTs} afterwards. A
-   * lower or equal value does nothing.
+   * Advances the time without writing data: {@link #lastCommitTs} is at least {@code commitTs}
+   * afterwards. A lower or equal value does nothing.
    */
   void advanceTo(long commitTs);
 
@@ -131,7 +134,7 @@ public interface RaftBatch extends AutoCloseable {
   byte @Nullable [] getRecord(byte[] key);
 
   /**
-   * Writes a state record, in place of the one that stands there.
+   * Writes a state record, and replaces any record with that key.
    *
    * @param key 1 to {@value CheckpointableStore#MAX_RECORD_KEY_BYTES} bytes
    * @param value up to {@value CheckpointableStore#MAX_RECORD_VALUE_BYTES} bytes
@@ -142,9 +145,9 @@ public interface RaftBatch extends AutoCloseable {
   void deleteRecord(byte[] key);
 
   /**
-   * Removes all state records of the range, those that the batch has written so far included. Meant
-   * for ranges that may hold many: a store on disk notes the range, not each record. Does nothing
-   * when the range is empty or inverted.
+   * Removes all state records of the range, including the records that the batch has written so
+   * far. Meant for ranges that may hold many records: a store on disk records the range, not each
+   * record. Does nothing when the range is empty or inverted.
    */
   void deleteRecords(KeyRange range);
 
@@ -155,9 +158,9 @@ public interface RaftBatch extends AutoCloseable {
   List<KeyValue> scanRecords(KeyRange range, int limit);
 
   /**
-   * Makes version 0.1 refuse to open the store, or a checkpoint of it, from this batch on: it would
-   * misread the state records of later versions. A store that only this process can open has
-   * nothing to do.
+   * Makes version 0.1 refuse to open the store, or a checkpoint of it, from this batch on: version
+   * 0.1 would misread the state records of later versions. A store that only this process can open
+   * has nothing to do.
    */
   default void keepOutFirstRelease() {}
 
@@ -165,12 +168,12 @@ public interface RaftBatch extends AutoCloseable {
    * Writes everything, durable on return as {@link MvccStore#syncMode()} says, and ends the batch.
    * A batch without mutations still writes the position.
    *
-   * @param position of the group's last entry; must be above {@link MvccStore#appliedPosition()}
+   * @param position of the batch's last entry; must be above {@link MvccStore#appliedPosition()}
    * @throws StoreFailedException if the write fails; the store has stopped
    */
   void commit(LogPosition position);
 
-  /** Ends the batch; without a {@link #commit} before, nothing of it was written. Idempotent. */
+  /** Ends the batch; without a {@link #commit} before, nothing is written. Idempotent. */
   @Override
   void close();
 }

@@ -4,21 +4,23 @@ package io.kvorum.api;
 import java.time.Duration;
 
 /**
- * Says how new the state must be that a read of {@link ReplicatedKv} sees. Every kind reads one
- * consistent state: all commits up to some timestamp, and none after it.
+ * Sets how fresh a read of {@link ReplicatedKv} must be. Every kind reads one consistent state: all
+ * commits up to some timestamp, and none after it.
  *
  * <table>
- * <caption>Which one to choose</caption>
+ * <caption>Which read to choose</caption>
  * <tr><th>read</th><th>sees at least</th><th>costs</th></tr>
- * <tr><td>{@link #linearizable()}</td><td>all that was acknowledged, anywhere, before the call</td>
- *     <td>a round to a majority, shared by the reads that wait</td></tr>
+ * <tr><td>{@link #linearizable()}</td><td>every write that any replica acknowledged before the
+ *     call</td>
+ *     <td>a round trip to a majority, shared by the reads that wait</td></tr>
  * <tr><td>{@link #lease()}</td><td>the same, if clocks run at about the same rate</td>
- *     <td>nothing on the leader while its lease lasts</td></tr>
+ *     <td>nothing on the leader while its leader lease lasts</td></tr>
  * <tr><td>{@link #atLeast}</td><td>the commit with that timestamp</td>
  *     <td>nothing once this replica has applied it</td></tr>
  * <tr><td>{@link #at}</td><td>exactly the state at that timestamp</td><td>as atLeast</td></tr>
- * <tr><td>{@link #stale}</td><td>all that was acknowledged that long before the call</td>
- *     <td>a round once in that time</td></tr>
+ * <tr><td>{@link #stale}</td><td>every write that was acknowledged {@code maxAge} before the
+ *     call</td>
+ *     <td>one round trip per {@code maxAge}</td></tr>
  * </table>
  *
  * <pre>{@code
@@ -36,15 +38,16 @@ public sealed interface ReadOptions {
   }
 
   /**
-   * Linearizable as long as the assumptions below hold, and without a message while the leader's
-   * lease lasts. The lease comes from a majority of the replicas: each promises to support no other
-   * leader for a part of its election timeout.
+   * A leader-lease read. It is linearizable as long as the assumptions below hold, and sends no
+   * message while the leader lease lasts. The leader lease is unrelated to the {@code Lease} of
+   * locks. It comes from a majority of the replicas: each promises to support no other leader for a
+   * fraction of its election timeout.
    *
    * <p>This read makes assumptions that {@link #linearizable()} does not need. The monotonic clocks
    * of two hosts differ in rate by less than a quarter, and go on while a process is paused. No
-   * replica is restarted with a shorter election timeout before the longer one has passed. All
-   * replicas run 0.4 or later. If one of these fails, a read may miss writes that a new leader has
-   * just acknowledged.
+   * replica is restarted with a shorter election timeout before the longer timeout has passed. All
+   * replicas run 0.4 or later. If one of these assumptions fails, a read may miss writes that a new
+   * leader has just acknowledged.
    */
   static ReadOptions lease() {
     return Lease.INSTANCE;
@@ -65,7 +68,7 @@ public sealed interface ReadOptions {
    * passes the timestamp; after that the read throws {@link ReadTimestampCompactedException}. Waits
    * until this replica has applied a commit at or above the timestamp.
    *
-   * @param timestamp a commit timestamp, as a rule that of an earlier read or write
+   * @param timestamp a commit timestamp, usually that of an earlier read or write
    */
   static ReadOptions at(long timestamp) {
     return new At(timestamp);

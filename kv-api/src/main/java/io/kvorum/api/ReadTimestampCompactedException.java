@@ -2,8 +2,8 @@
 package io.kvorum.api;
 
 /**
- * The read timestamp lies below the watermark: its versions may be gone. Or it belongs to commits
- * that a restore or a recovery has left out.
+ * The read timestamp lies below the watermark: its versions may be gone. Or the timestamp belongs
+ * to commits that a restore or a recovery has left out.
  *
  * <pre>{@code
  * try {
@@ -28,13 +28,13 @@ public final class ReadTimestampCompactedException extends KvException {
         oldestReadable);
   }
 
-  /** With another reason than the watermark. */
+  /** Creates the exception for a reason other than the watermark. */
   public ReadTimestampCompactedException(String message, long oldestReadable) {
     super(message);
     this.oldestReadable = oldestReadable;
   }
 
-  /** The lowest timestamp above the refused one that can be read now. */
+  /** The lowest timestamp above the refused timestamp that can be read now. */
   public long oldestReadable() {
     return oldestReadable;
   }

@@ -19,12 +19,13 @@ import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. The bytes are those of the components, one after the other. Fixed lengths
- * need no mark of their end. In a part of another length each byte 00 becomes 00 FF, and 00 01 ends
- * the part. So a shorter text sorts before all that continue it, as it does by itself.
+ * need no mark of their end. In a component of variable length each byte 00 becomes 00 FF, and 00
+ * 01 ends the component. So a shorter text sorts before every text that begins with it, as it does
+ * outside a record.
  *
  * A boolean is the byte 00 or 01, an enum its name as a text. A null has the lowest bytes of its type:
- * zeros, or an empty part. Only a record with a null ends with a bit set of its null components, the
- * lowest bit first and without trailing zero bytes.
+ * zeros, or an empty component. Only a record with a null ends with a bit set of its null
+ * components, the lowest bit first and without trailing zero bytes.
  */
 
 /** Records whose bytes sort by the first component, then by the second, and so on. */
@@ -202,7 +203,10 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     return nulls;
   }
 
-  /** Where the part that begins here ends; beyond the last byte if it does not. */
+  /**
+   * Where the component that begins at {@code from} ends; beyond the last byte if it has no end
+   * mark.
+   */
   private static int end(byte[] bytes, int from) {
     int at = from;
     while (at + 1 < bytes.length && !(bytes[at] == 0 && bytes[at + 1] == END)) {
@@ -211,7 +215,7 @@ final class RecordCodec<R extends Record> implements Codec<R> {
     return at + 1 < bytes.length ? at : bytes.length + 1;
   }
 
-  /** The part without its marks. */
+  /** The bytes of a component without its escapes and end mark. */
   private static byte[] plain(byte[] bytes) {
     ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length);
     for (int i = 0; i < bytes.length; i++) {

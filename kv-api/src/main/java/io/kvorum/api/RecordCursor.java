@@ -2,9 +2,9 @@
 package io.kvorum.api;
 
 /**
- * Walks over the state records of a range, ascending, at one point in time. Only a state machine
- * uses it, from one thread at a time, and closes it. When its store closes or gets another content,
- * the cursor is closed too, and every call except {@link #close()} throws {@link
+ * Iterates over the state records of a range, ascending, at one point in time. Only a state machine
+ * uses it, from one thread at a time, and closes it. When its store closes or the content of the
+ * store is replaced, the cursor is closed too, and every call except {@link #close()} throws {@link
  * IllegalStateException}.
  *
  * <pre>{@code
@@ -17,7 +17,10 @@ package io.kvorum.api;
  */
 public interface RecordCursor extends AutoCloseable {
 
-  /** Moves to the next record; false when there is none. Must be called before the first one. */
+  /**
+   * Moves to the next record; false when there is none. Must be called before the first record is
+   * read.
+   */
   boolean next();
 
   /** The key of the current record, in a fresh array. */

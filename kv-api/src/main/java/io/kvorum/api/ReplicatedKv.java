@@ -15,47 +15,47 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated store, as any of its replicas offers it.
+ * The replicated store: the key-value data, as a node or a client offers it through {@code kv()}.
  *
  * <p><b>Writes</b> return when they are durable on a majority of the replicas and applied on the
  * leader. Commit timestamps rise strictly in the order of the log.
  *
  * <p><b>Reads</b> are linearizable on every replica unless their {@link ReadOptions} say otherwise.
- * A linearizable read sees every write that any replica acknowledged before the call. It runs on
- * the local store; only a number goes over the wire.
+ * A linearizable read sees every write that any replica acknowledged before the call. On a replica,
+ * the read runs on the local data; only a number is sent over the network.
  *
  * <p><b>Expiry.</b> A value with an expiry is gone within about a second after that time, on every
- * replica and for every kind of read. Say how long it is to live: {@link #put(byte[], byte[],
+ * replica and for every kind of read. Give the value a time to live: {@link #put(byte[], byte[],
  * Duration)}. Where an expiry is given as a timestamp, add milliseconds times 65,536 to the
- * timestamp of a recent commit. One that is over already, or looks like a time in another unit, is
- * refused with an {@link InvalidArgumentException}.
+ * timestamp of a recent commit. An expiry that has already passed, or looks like a time in another
+ * unit, is refused with an {@link InvalidArgumentException}.
  *
  * <p><b>Limits.</b> A key has 1 to {@value MvccStore#MAX_KEY_BYTES} bytes. A value has up to {@link
  * StoreOptions#maxValueBytes}, or any length as a stream. A call beyond a limit ends with an {@link
- * InvalidArgumentException} that names the limit. Reads accept the empty key and answer that it is
+ * InvalidArgumentException} that names the limit. Reads accept the empty key and report it as
  * absent.
  *
  * <p><b>Deadlines.</b> No call waits longer than its timeout, which {@link #withTimeout} sets. A
  * write that ends with {@link TryLaterException}, {@link ConflictException} or {@link
  * InvalidArgumentException} has changed nothing and never will. {@link KvException} shows how to
- * handle each. When its thread is interrupted, a call ends as at its deadline.
+ * handle each of them. When its thread is interrupted, a call ends as at its deadline.
  *
- * <p><b>Exactly once.</b> If the answer to a write is lost, because the leader changed or a
- * connection broke, the write is sent again until its deadline. It takes effect at most once, and
- * the call returns its first outcome. If the deadline passes first, the call ends with {@link
- * OutcomeUnknownException}, which names the write. {@link #outcomeOf} then gives the final answer,
- * on any replica.
+ * <p><b>Exactly once.</b> If the response to a write is lost, because the leader changed or a
+ * connection broke, the write is sent again until its deadline. The write takes effect at most
+ * once, and the call returns its first outcome. If the deadline passes first, the call ends with
+ * {@link OutcomeUnknownException}, which names the write. {@link #outcomeOf} then gives the final
+ * answer, on any replica.
  *
  * <p><b>Threads.</b> All methods may be called from any thread. Methods whose name ends in {@code
  * Async} do not block. Their futures complete with the same exceptions. An error that is known at
- * once, such as a bad argument or too much in flight, may be thrown by the call itself. Dependent
- * actions run on threads of the library, unless the caller names an executor. They may wait for
+ * once, such as a bad argument or an overload, may be thrown by the call itself. Dependent actions
+ * run on threads of the library, unless the caller names an executor. These actions may wait for
  * other calls; the library then starts more threads, up to 1,024 on a node. {@code join} and {@code
  * get} on a returned future need none of these threads, so the deadline holds even when all of them
  * wait.
  *
- * <p><b>Arrays and lists</b> are copied before a call returns, an asynchronous one too, so you may
- * use them again at once. Returned arrays are the caller's.
+ * <p><b>Arrays and lists</b> are copied before a call returns, even an asynchronous call, so you
+ * may use them again at once. Returned arrays belong to the caller.
  *
  * <pre>{@code
  * Commit commit = kv.put(key, value); // durable on a majority of the replicas
@@ -102,12 +102,12 @@ public interface ReplicatedKv {
    * Writes mutations and applies updates as one commit. If the condition of an update does not
    * hold, nothing is written. Updates are applied in their order, so a key may have several.
    *
-   * <p>This is one log entry without a read before it. It is a transaction with the same result,
-   * which may meet conflicts, under a guard, over several groups, and during a rolling upgrade.
-   * After an {@link OutcomeUnknownException}, {@link #outcomeOf} tells whether the write was
-   * applied, but not its numbers.
+   * <p>This is one log entry without a read before it. Under a guard, over several groups, and
+   * during a rolling upgrade, the call instead runs as a transaction, which has the same result but
+   * may meet conflicts. After an {@link OutcomeUnknownException}, {@link #outcomeOf} tells whether
+   * the write was applied, but not the numbers that resulted.
    *
-   * @param mutations may be empty; none has the key of an update
+   * @param mutations may be empty; no mutation may have the key of an update
    * @param updates at least one
    */
   default UpdateResult write(List<Mutation> mutations, List<Update> updates) {
@@ -120,14 +120,14 @@ public interface ReplicatedKv {
     return write(List.of(), List.of(update));
   }
 
-  /** As {@link #putStream(byte[], InputStream, long)}, of a value that never expires. */
+  /** As {@link #putStream(byte[], InputStream, long)}, for a value that never expires. */
   default Commit putStream(byte[] key, InputStream value) {
     return putStream(key, value, 0);
   }
 
   /**
-   * As {@link #putStream(byte[], InputStream, long)}, of a value that expires some time after its
-   * commit. However long the stream takes, that time begins when the value becomes visible.
+   * As {@link #putStream(byte[], InputStream, long)}, for a value that expires some time after its
+   * commit. However long the stream takes, the time to live begins when the value becomes visible.
    *
    * @param timeToLive as in {@link Mutation#put(byte[], byte[], Duration)}
    */
@@ -137,23 +137,23 @@ public interface ReplicatedKv {
   }
 
   /**
-   * Writes a value of any length, read from a stream to its end. The value is sent in parts of just
-   * under a MiB, one after the other, and becomes visible as a whole with the returned commit. A
-   * value that fits one part is written as by {@link #put(byte[], byte[])}. A longer one is a
+   * Writes a value of any length, read from a stream to its end. The value is sent in chunks of
+   * just under a MiB, one after the other, and becomes visible as a whole with the returned commit.
+   * A value that fits one chunk is written as by {@link #put(byte[], byte[])}. A longer value is a
    * <i>large value</i>: {@link #openStream} reads it, and {@link #get} only tells its length.
    *
-   * <p>The timeout counts for each part, and for the last step that makes the value visible, not
-   * for the whole. When too much is in flight a part waits, within its timeout. If the stream fails
-   * or a part is not accepted in time, nothing becomes visible. The parts that were sent are
-   * deleted, after ten minutes without progress at the latest, by default. Each replica holds a few
-   * parts in memory at a time.
+   * <p>The timeout counts for each chunk, and for the last step that makes the value visible, not
+   * for the whole call. When too many writes are in flight, a chunk waits, within its timeout. If
+   * the stream fails or a chunk is not accepted in time, nothing becomes visible. The chunks that
+   * were sent are deleted, after ten minutes without progress at the latest, by default. Each
+   * replica holds a few chunks in memory at a time.
    *
    * <p>There is no asynchronous version, because a thread must read the stream.
    *
    * @param value read in the caller's thread, and not closed
    * @param expireAt the timestamp from which the value is invisible; 0 for never
    * @throws java.io.UncheckedIOException if the stream fails
-   * @throws UnavailableException also if a part was not accepted in time
+   * @throws UnavailableException also if a chunk was not accepted in time
    * @throws OutcomeUnknownException only from the last step
    */
   Commit putStream(byte[] key, InputStream value, long expireAt);
@@ -162,27 +162,28 @@ public interface ReplicatedKv {
    * Runs a serializable transaction. The body reads one snapshot, and its writes are committed only
    * if nothing that it has read has changed since. On a conflict the body runs again on a newer
    * snapshot, after a short random pause, until this call's timeout. So the body must change
-   * nothing except through its {@link Transaction}. It does not run again once the outcome of a
-   * commit is unknown.
+   * nothing except through its {@link Transaction}. The body does not run again once the outcome of
+   * a commit is unknown.
    *
    * <p>Transactions on a contended key take turns. A body may then read writes of earlier turns
-   * that are still being committed. Its result or exception counts only if they commit; else it
-   * runs again.
+   * that are still being committed. The body's result or exception counts only if those writes
+   * commit; otherwise the body runs again.
    *
    * <p>In the body, write to this store through the {@link Transaction} only. Any other write to
-   * it, or a transaction in a transaction, throws {@link IllegalStateException}. The body may read
-   * from this store directly, but the commit does not check such a read, so no write may depend on
-   * it. Stores of other nodes may be written; each run of the body then writes again.
+   * this store, or a transaction in a transaction, throws {@link IllegalStateException}. The body
+   * may read from this store directly, but the commit does not check such a read, so no write may
+   * depend on that read. Stores of other nodes may be written; each run of the body then writes
+   * again.
    *
    * <p>A body that writes nothing costs no log entry. A body that throws ends the transaction,
    * writes nothing, and the caller gets the same throwable: an exception, checked or not, or an
    * error. In both cases the leader first confirms that the body has read one linearizable state;
-   * otherwise the body runs again. If no leader confirms it in time, the call ends with {@link
-   * UnavailableException}, and the body's throwable is attached to it as a suppressed exception.
+   * otherwise the body runs again. If no leader confirms the reads in time, the call ends with
+   * {@link UnavailableException}, and the body's throwable is attached as a suppressed exception.
    *
    * @return the result of the body, from the run that was committed
-   * @throws IllegalStateException if the body writes to this store beside its transaction, or
-   *     another thread has called the transaction; nothing of it is written
+   * @throws IllegalStateException if the body writes to this store outside its transaction, or
+   *     another thread has called the transaction; nothing of the transaction is written
    * @throws WriteConflictException if the last run before the timeout ended with a conflict
    * @throws KeyLockedException if a prepared transaction locks a key
    * @throws UnavailableException also if every run took longer than the node's retention, or if no
@@ -192,14 +193,17 @@ public interface ReplicatedKv {
   <T extends @Nullable Object> T transact(Function<Transaction, T> body);
 
   /**
-   * Tells the final outcome of a write that ended with {@link OutcomeUnknownException}. Every
-   * replica gives the same answer, until it becomes {@link RequestOutcome.Forgotten}. If the write
-   * has not taken effect yet, this call makes sure that it never will.
+   * Returns the final outcome of a write that ended with {@link OutcomeUnknownException}. Every
+   * replica gives the same answer, until the answer becomes {@link RequestOutcome.Forgotten}. If
+   * the write has not taken effect yet, this call makes sure that it never will.
    *
-   * <p>Outcomes in doubt are remembered while the node or client that wrote is alive, and for an
-   * hour after its last sign of life, by default. This holds for a killed process, too. An outage
-   * of the group does not use that hour up. After more than a hundred thousand later writes a
-   * process may forget older outcomes. {@code Forgotten} does not mean that nothing was written.
+   * <p>The group keeps an <i>outcome record</i> for each node or client that writes; this record
+   * makes writes exactly-once. The record holds outcomes in doubt while that node or client is
+   * alive, and by default for an hour after its last sign of life. This is true for a killed
+   * process, too. An outage of the group does not count towards that hour. A node's setting {@code
+   * sessionTimeToLive} changes this time, and has nothing to do with HTTP sessions. After more than
+   * a hundred thousand later writes a process may forget older outcomes. {@code Forgotten} does not
+   * mean that nothing was written.
    *
    * @throws UnavailableException if the answer was not found before the deadline
    * @throws InvalidArgumentException if no write can have this id
@@ -234,7 +238,7 @@ public interface ReplicatedKv {
 
   /**
    * When the value of a key expires, by the clock of the group; linearizable. Empty if the key has
-   * no value, or one that never expires. {@link Update#expireAfter} changes it.
+   * no value, or its value never expires. {@link Update#expireAfter} changes the expiry.
    */
   default Optional<Instant> expiryOf(byte[] key) {
     try (MvccCursor cursor = openCursor(KeyRange.only(key))) {
@@ -276,9 +280,9 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The timestamp that a read with these options would read at now. Any number of reads with {@link
-   * ReadOptions#at} then see this one state, and a {@link #watch(KeyRange, long) watch} after the
-   * timestamp continues it without a gap.
+   * The read timestamp that a read with these options would use now. Any number of reads with
+   * {@link ReadOptions#at} then see this one state, and a {@link #watch(KeyRange, long) watch}
+   * after the timestamp continues from that state without a gap.
    */
   default long readTimestamp(ReadOptions options) {
     Given.notNull(options, "options");
@@ -289,7 +293,8 @@ public interface ReplicatedKv {
 
   /**
    * As {@link #readTimestamp(ReadOptions)}, for reads and watches within a range. In a store over
-   * several groups it needs only the groups that hold the range, and says nothing of other keys.
+   * several groups this call needs only the groups that hold the range, and promises nothing about
+   * other keys.
    */
   default long readTimestamp(KeyRange range, ReadOptions options) {
     Given.notNull(range, "range");
@@ -312,7 +317,7 @@ public interface ReplicatedKv {
 
   /**
    * Opens the value that a read with these options sees, of any length; null when there is none.
-   * The caller must close it. The timeout counts for the opening only.
+   * The caller must close the stream. The timeout counts for the opening only.
    */
   @Nullable LargeValue openStream(byte[] key, ReadOptions options);
 
@@ -359,9 +364,9 @@ public interface ReplicatedKv {
   }
 
   /**
-   * Opens a cursor before the first key of the range, for scans of any length. It sees one state
-   * however long it lives, that of its {@link MvccCursor#readTimestamp}, and its memory does not
-   * grow with the range. The caller must close it. The timeout counts for the opening only.
+   * Opens a cursor before the first key of the range, for scans of any length. However long it is
+   * open, the cursor sees the state at its {@link MvccCursor#readTimestamp}, and its memory does
+   * not grow with the range. The caller must close it. The timeout counts for the opening only.
    */
   MvccCursor openCursor(KeyRange range, boolean reverse, ReadOptions options);
 
@@ -388,7 +393,7 @@ public interface ReplicatedKv {
   /**
    * The first page of a scan, with a token for the next one.
    *
-   * @param limit of keys on the page, 1 or more
+   * @param limit the maximum number of keys on the page, 1 or more
    */
   ScanPage scanPage(KeyRange range, boolean reverse, int limit, ReadOptions options);
 
@@ -400,30 +405,32 @@ public interface ReplicatedKv {
   ScanPage scanPage(ScanToken token, int limit);
 
   /**
-   * Publishes the commits that change something in a range, above a timestamp: those that this
-   * replica remembers, then those that it applies, in the order of their timestamps, each once and
-   * whole. To go on after an end, on this replica or another, begin after the last event's
-   * timestamp; nothing is then left out or repeated. {@link CommitEvent} shows a subscriber.
+   * Publishes the commits that change something in a range, above a timestamp: first the commits
+   * that this replica still retains, then new commits as it applies them. Commits arrive in the
+   * order of their timestamps, each once and complete. To resume after a subscription has ended, on
+   * this replica or another, begin after the last event's timestamp; nothing is then left out or
+   * repeated. {@link CommitEvent} shows a subscriber.
    *
-   * <p>Events are read from the store when the subscriber requests them, so a slow subscriber holds
-   * up nobody and costs no memory. If the watermark overtakes it, the subscription ends with {@link
-   * ReadTimestampCompactedException}; then scan at a newer timestamp, and watch after that one. The
-   * node calls a subscriber on one of its threads, one signal after the other. A subscriber that
-   * throws is cancelled, and the log says why. Expiry makes no event; {@link Change.Put#expireAt}
-   * tells it in advance.
+   * <p>Events are read from the store when the subscriber requests them, so a slow subscriber
+   * blocks nothing and costs no memory. If the watermark overtakes the subscriber, the subscription
+   * ends with {@link ReadTimestampCompactedException}; then scan at a newer timestamp, and watch
+   * after that timestamp. The node calls a subscriber on one of its threads, one signal after the
+   * other. A subscriber that throws is cancelled, and the log says why. Expiry makes no event;
+   * {@link Change.Put#expireAt} announces the expiry in advance.
    *
-   * <p>A restore or a recovery leaves later commits out. A watch after one of those ends with
+   * <p>A restore or a recovery leaves later commits out. A watch after such a commit ends with
    * {@link ReadTimestampCompactedException}, too, and so does a read at its timestamp.
    *
    * <p>This call only checks its arguments. A subscription ends with onError: {@link
    * ReadTimestampCompactedException}; {@link OverloadedException} when too many are open on this
    * replica; {@link UnavailableException} when the node closes; {@link StoreFailedException} when
-   * it fails; {@link IllegalArgumentException} after a request for less than 1. It never completes.
-   * A replica that refuses a subscription says so before {@code subscribe} returns, in the calling
-   * thread.
+   * the node fails; {@link IllegalArgumentException} after a request for less than 1. A
+   * subscription never completes. A replica that refuses a subscription signals the error before
+   * {@code subscribe} returns, in the calling thread.
    *
    * @param range only changes of these keys are published
-   * @param afterTs 0 for all that is remembered; above all that was committed: from there on
+   * @param afterTs 0 for all retained commits; may lie above the newest commit, and the watch then
+   *     begins at that timestamp
    */
   Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs);
 
@@ -432,7 +439,7 @@ public interface ReplicatedKv {
    * range. An event without changes says that the subscriber has seen everything in the range up to
    * its timestamp. A watch of a quiet range can then resume after that timestamp, although the
    * watermark has passed the last change there. A progress event counts towards the requested
-   * number, as any other does.
+   * number, as any other event does.
    *
    * @param progressEvery the shortest time between an event and a progress event, from {@link
    *     #SHORTEST_PROGRESS} to {@link #LONGEST_PROGRESS}. Choose less than the retention. Nothing
@@ -509,7 +516,7 @@ public interface ReplicatedKv {
    * The keys with this prefix as a map with keys and values of your own types. It costs nothing to
    * make.
    *
-   * @param prefix what all keys of the map begin with, such as "users/"; no other map may have a
+   * @param prefix the beginning of all keys of the map, such as "users/"; no other map may have a
    *     prefix that begins with it
    */
   default <K, V> KvMap<K, V> map(String prefix, Codec<K> keys, Codec<V> values) {
@@ -536,8 +543,9 @@ public interface ReplicatedKv {
   }
 
   /**
-   * The same store, but each of its writes commits only if the guard still stands then, as a held
-   * lock does while nobody else has it. The log decides that, so it holds however late a write is.
+   * The same store, but each of its writes commits only if the guard still holds at the commit. For
+   * example, the guard of a lock holds as long as no other holder has the lock. The guard is
+   * evaluated in the order of the log, so this is true however late a write arrives.
    *
    * <p>A guarded write costs what a transaction costs. {@link #deletePrefix} and {@link #putStream}
    * cannot be guarded and throw UnsupportedOperationException: write a stream under a new key, then
@@ -551,7 +559,7 @@ public interface ReplicatedKv {
   /**
    * Whether a running transaction reads and writes this store, through whichever replica. Each
    * group is a store of its own, and so is the store over several groups. Call it in the body of
-   * the transaction. An implementation that cannot tell answers true.
+   * the transaction. An implementation that cannot determine this returns true.
    */
   default boolean owns(Transaction transaction) {
     Given.notNull(transaction, "transaction");

@@ -4,14 +4,14 @@ package io.kvorum.api;
 import java.io.Serializable;
 
 /**
- * Names one write of one cluster. With it any replica can tell the outcome, see {@link
+ * Identifies one write of one cluster. With this id any replica can report the outcome, see {@link
  * ReplicatedKv#outcomeOf}. No two writes share an id. {@link #parse} reads the text that {@link
  * #toString} returns.
  *
  * <p>Example: {@link RequestOutcome}.
  *
- * @param session of the node that wrote, 0 or more
- * @param sequence of the write within the session, 1 or more
+ * @param session the id of the outcome record of the node that wrote, 0 or more
+ * @param sequence the number of the write within that outcome record, 1 or more
  */
 public record RequestId(long session, long sequence) implements Serializable {
 
@@ -20,7 +20,7 @@ public record RequestId(long session, long sequence) implements Serializable {
   /**
    * Checks the numbers.
    *
-   * @throws InvalidArgumentException if they name no write
+   * @throws InvalidArgumentException if the numbers cannot identify a write
    */
   public RequestId {
     if (session < 0 || sequence < 1) {
@@ -36,7 +36,7 @@ public record RequestId(long session, long sequence) implements Serializable {
   /**
    * Reads an id as it was printed.
    *
-   * @throws InvalidArgumentException if the text is no id
+   * @throws InvalidArgumentException if the text is not an id
    */
   public static RequestId parse(String text) {
     Given.notNull(text, "text");

@@ -2,7 +2,7 @@
 package io.kvorum.api;
 
 /**
- * The outcome of a write, as {@link ReplicatedKv#outcomeOf} tells it.
+ * The outcome of a write, as {@link ReplicatedKv#outcomeOf} reports it.
  *
  * <pre>{@code
  * RequestId id = RequestId.parse(text); // as OutcomeUnknownException.requestId() prints it
@@ -25,9 +25,9 @@ public sealed interface RequestOutcome {
   /**
    * The write was refused, and changed nothing.
    *
-   * @param reason what the call would have ended with: {@link WriteConflictException}, {@link
-   *     KeyLockedException}, {@link InvalidArgumentException}, or {@link UnavailableException} of a
-   *     transaction that was older than the retention
+   * @param reason the exception that the call would have ended with: {@link
+   *     WriteConflictException}, {@link KeyLockedException}, {@link InvalidArgumentException}, or
+   *     {@link UnavailableException} of a transaction that was older than the retention
    */
   record Refused(RuntimeException reason) implements RequestOutcome {}
 
@@ -35,8 +35,9 @@ public sealed interface RequestOutcome {
   record NeverApplied() implements RequestOutcome {}
 
   /**
-   * The outcome is no longer known, because the session of the write has expired, was closed, or
-   * never existed. The write may have been committed; it will not be carried out from now on.
+   * The outcome is no longer known, because the outcome record of the writing node or client has
+   * expired, was closed, or never existed. The write may have been committed; the write will not be
+   * carried out from now on.
    */
   record Forgotten() implements RequestOutcome {}
 }

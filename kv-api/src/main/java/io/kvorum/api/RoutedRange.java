@@ -4,7 +4,7 @@ package io.kvorum.api;
 import java.util.Optional;
 
 /**
- * Keys of a store over several groups that one of them holds.
+ * A range of keys and the group that holds it, in a store that is spread over several groups.
  *
  * <pre>{@code
  * for (RoutedRange range : node.groups().ranges()) {

@@ -13,8 +13,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which group holds which keys: the whole key space, without gaps. It never changes; {@link
- * #from} returns another one.
+ * Maps the whole key space, without gaps, to the groups that hold the keys. Immutable: {@link
+ * #from} returns a new object.
  *
  * <pre>{@code
  * Routes routes = Routes.all("a").from("h".getBytes(UTF_8), "b").from("q".getBytes(UTF_8), "c");
@@ -52,8 +52,8 @@ public final class Routes {
   }
 
   /**
-   * The same, but another group holds the keys from {@code start} on, up to the next border that is
-   * there already.
+   * A copy of these routes in which another group holds the keys from {@code start} on, up to the
+   * next existing boundary.
    */
   public Routes from(byte[] start, String group) {
     Given.notNull(start, "start");
@@ -75,8 +75,8 @@ public final class Routes {
   }
 
   /**
-   * A range, cut where the group changes, in the order of the keys. Neighbours belong to different
-   * groups. An empty range is one part.
+   * Splits a range where the group changes, in the order of the keys. Neighbouring parts belong to
+   * different groups. An empty range is one part.
    */
   public List<Part> parts(KeyRange range) {
     Given.notNull(range, "range");
@@ -105,7 +105,7 @@ public final class Routes {
     return parts(KeyRange.all()).hashCode();
   }
 
-  /** The groups in the order of their keys, with the borders in hex. */
+  /** The groups in the order of their keys, with the boundaries in hex. */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();

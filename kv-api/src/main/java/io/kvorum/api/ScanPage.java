@@ -10,7 +10,7 @@ import java.util.Optional;
  * <p>Example: {@link ScanToken}.
  *
  * @param entries the keys of this page, in the order of the scan
- * @param next where the scan goes on; empty when this page was the last
+ * @param next where the scan continues; empty when this page was the last
  */
 public record ScanPage(List<KeyValue> entries, Optional<ScanToken> next) {
 

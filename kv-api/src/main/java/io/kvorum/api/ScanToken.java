@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  *   token := u8 version  u8 flags  u64 timestamp  [u32 length start]  [u32 length end]
  *   flags := 1 reverse, 2 has a start, 4 has an end
  *
- * The range is what is left of the scan, so the token needs no last key of its own.
+ * The range is the remainder of the scan, so the token needs no last key of its own.
  */
 
 /**
  * Says where a scan continues. Any replica accepts it, until the retention has passed its
- * timestamp. All pages of a scan show the state that the first one has read, without gaps or
+ * timestamp. All pages of a scan show the state that the first page has read, without gaps or
  * repeats.
  *
  * <pre>{@code
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param remaining the keys that are still to come
  * @param timestamp the state that the scan reads
- * @param reverse whether it goes downwards
+ * @param reverse whether the scan goes downwards
  */
 public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
 
@@ -57,9 +57,9 @@ public record ScanToken(KeyRange remaining, long timestamp, boolean reverse) {
   }
 
   /**
-   * The token that {@link #toBytes} made these bytes of.
+   * Decodes the bytes that {@link #toBytes} returned.
    *
-   * @throws InvalidArgumentException if the bytes are no token
+   * @throws InvalidArgumentException if the bytes are not a token
    */
   public static ScanToken fromBytes(byte[] bytes) {
     Given.notNull(bytes, "bytes");

@@ -10,9 +10,9 @@ import java.util.TreeMap;
  * in blocks from the {@link Counter} of the same name, so keep one object for the life of the
  * process. Thread-safe.
  *
- * <p>There may be gaps: the rest of a block is lost with its process, and a block with a call whose
- * outcome is unknown. With a block size of 1, a later call returns a higher number, on any replica.
- * Larger blocks save writes and give up that order.
+ * <p>There may be gaps: the rest of a block is lost with its process, and a whole block may be lost
+ * if the outcome of its reservation is unknown. With a block size of 1, a later call returns a
+ * higher number, on any replica. Larger blocks save writes and give up that order.
  *
  * <pre>{@code
  * Sequence orders = kv.sequence("ids/orders", 100); // one write for 100 numbers

@@ -4,7 +4,8 @@ package io.kvorum.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot stream was refused: empty, cut, damaged, or of a newer version. Nothing was changed.
+ * A snapshot stream was refused: empty, truncated, damaged, or of a newer version. Nothing was
+ * changed.
  *
  * <pre>{@code
  * try (InputStream in = Files.newInputStream(file)) {

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The disk or the data failed, and the store or node has stopped. The first failure is the cause of
- * every later one. Acknowledged writes are kept; the outcome of writes under way is unknown.
+ * every later failure. Acknowledged writes are kept; the outcome of writes under way is unknown.
  *
  * <p>Example: {@link KvException}.
  */

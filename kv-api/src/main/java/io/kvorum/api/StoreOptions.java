@@ -19,14 +19,15 @@ import org.jspecify.annotations.Nullable;
  *     {@link SyncMode#SYNC}
  * @param maxValueBytes longest value that may be written, in bytes, 1 to 1 GiB; a replica takes at
  *     most 256 MiB. The replica that receives a write enforces its own limit; the others apply
- *     whatever it accepted. The limit also bounds the log entries that a replica can receive, so
- *     raise it on every replica before you write longer values
+ *     every value that this replica accepted. The limit also bounds the log entries that a replica
+ *     can receive, so raise it on every replica before you write longer values
  * @param memoryBudget memory for block cache, memtables, and a cache of the versions written last,
- *     together, in bytes. The last one is on the heap: at most a sixteenth of the budget, a 32nd of
- *     the heap, and 32 MiB. {@link #MEMORY_BUDGET_OF_MACHINE}: an eighth of the memory of the
- *     machine, or of the container if that has a limit, but at least 320 MiB and at most 1 GiB. It
- *     must hold three of the longest values and 8 MiB more. A replica splits one budget over both
- *     of its stores and Raft's buffers. The in-memory store does not use it
+ *     together, in bytes. The cache of versions is on the heap: at most a sixteenth of the budget,
+ *     a 32nd of the heap, and 32 MiB. {@link #MEMORY_BUDGET_OF_MACHINE}: an eighth of the memory of
+ *     the machine, or of the container if the container has a limit, but at least 320 MiB and at
+ *     most 1 GiB. The budget must hold three of the longest values and 8 MiB more. A replica splits
+ *     one budget over both of its stores and Raft's buffers. The in-memory store does not use the
+ *     budget
  * @param flushSchedule when memory is written to disk in {@link SyncMode#NOWAL}
  */
 public record StoreOptions(
@@ -69,7 +70,10 @@ public record StoreOptions(
     }
   }
 
-  /** Sync mode from property or environment, values up to 16 MiB, memory as the machine has it. */
+  /**
+   * Sync mode from property or environment, values up to 16 MiB, and a memory budget derived from
+   * the machine.
+   */
   public static StoreOptions defaults() {
     return DEFAULTS;
   }

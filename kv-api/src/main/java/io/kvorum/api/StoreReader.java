@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For Kvorum's own modules: what a client reads of a store, whether that is on this node or on
- * another one. {@link MvccStore} and {@link CheckpointableStore} specify the methods.
+ * For Kvorum's own modules: the reads that a client makes on a store, on this node or another.
+ * {@link MvccStore} and {@link CheckpointableStore} specify the methods.
  *
  * @hidden
  */

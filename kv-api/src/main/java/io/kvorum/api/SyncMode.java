@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public enum SyncMode {
   /** RocksDB's write-ahead log is written and fsynced. */
   SYNC,
-  /** RocksDB's write-ahead log is written, not fsynced: the Raft log brings back what is lost. */
+  /** RocksDB's write-ahead log is written, not fsynced: the Raft log replays the lost writes. */
   NOSYNC,
   /** RocksDB's write-ahead log is not written at all: the Raft log is the write-ahead log. */
   NOWAL;

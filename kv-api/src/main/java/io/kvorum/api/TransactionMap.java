@@ -10,9 +10,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link KvMap} inside a transaction, see {@link KvMap#in}. It reads what the transaction reads,
- * and writes what it writes, so several maps change together or not at all. Use it only while the
- * body of the transaction runs, as the {@link Transaction} itself.
+ * A {@link KvMap} inside a transaction, see {@link KvMap#in}. All its reads and writes go through
+ * the transaction, so several maps change together or not at all. Use the map only while the body
+ * of the transaction runs, as the {@link Transaction} itself.
  *
  * <pre>{@code
  * kv.transact(
@@ -42,7 +42,7 @@ public final class TransactionMap<K, V> {
     return format.toValueOrNull(stored, transaction.get(stored));
   }
 
-  /** The value; the other one when there is none. */
+  /** The value; {@code otherwise} when there is none. */
   public V getOrDefault(K key, V otherwise) {
     V found = get(key);
     return found == null ? otherwise : found;
@@ -58,8 +58,8 @@ public final class TransactionMap<K, V> {
   }
 
   /**
-   * The first {@code limit} entries from one key to another, without that one, in the order of the
-   * keys; null is no bound.
+   * The first {@code limit} entries from {@code from}, inclusive, to {@code to}, exclusive, in the
+   * order of the keys; null is no bound.
    */
   public List<Map.Entry<K, V>> entries(@Nullable K from, @Nullable K to, int limit) {
     return transaction.scan(format.range(from, to), limit).stream().map(format::toEntry).toList();
@@ -70,12 +70,12 @@ public final class TransactionMap<K, V> {
     guarded().put(format.key(key), format.value(value));
   }
 
-  /** Writes a value that expires so long after the commit. */
+  /** Writes a value that expires {@code timeToLive} after the commit. */
   public void put(K key, V value, Duration timeToLive) {
     guarded().put(format.key(key), format.value(value), timeToLive);
   }
 
-  /** Writes a value if the key has none; returns the value that it has, or null. */
+  /** Writes a value if the key has none; returns the existing value, or null. */
   public @Nullable V putIfAbsent(K key, V value) {
     V found = get(key);
     if (found == null) {
@@ -84,7 +84,10 @@ public final class TransactionMap<K, V> {
     return found;
   }
 
-  /** The same, with a value that expires so long after the commit. */
+  /**
+   * As {@link #putIfAbsent(Object, Object)}; the new value expires {@code timeToLive} after the
+   * commit.
+   */
   public @Nullable V putIfAbsent(K key, V value, Duration timeToLive) {
     V found = get(key);
     if (found == null) {
@@ -93,7 +96,10 @@ public final class TransactionMap<K, V> {
     return found;
   }
 
-  /** Writes a value if the key has this other one, and keeps its expiry; false if it has not. */
+  /**
+   * Writes a value if the key has the expected value, and keeps the expiry; returns false
+   * otherwise.
+   */
   public boolean replace(K key, V expected, V value) {
     Given.notNull(expected, "expected");
     byte[] stored = format.key(key);
@@ -104,7 +110,7 @@ public final class TransactionMap<K, V> {
     return isExpected;
   }
 
-  /** The same with a key and values that are encoded already. */
+  /** As {@link #replace(Object, Object, Object)}, with an encoded key and encoded values. */
   boolean replace(Update compareAndSet) {
     boolean isExpected = format.isExpected(compareAndSet, transaction.get(compareAndSet.key()));
     if (isExpected) {
@@ -113,7 +119,10 @@ public final class TransactionMap<K, V> {
     return isExpected;
   }
 
-  /** The same, with a value that expires so long after the commit. */
+  /**
+   * As {@link #replace(Object, Object, Object)}, but the new value expires {@code timeToLive} after
+   * the commit.
+   */
   public boolean replace(K key, V expected, V value, Duration timeToLive) {
     Given.notNull(expected, "expected");
     byte[] stored = format.key(key);
@@ -129,7 +138,9 @@ public final class TransactionMap<K, V> {
     guarded().delete(format.key(key));
   }
 
-  /** Removes this value; false if the key has another one, or none. */
+  /**
+   * Removes the entry if it has the expected value; returns false if it has another value, or none.
+   */
   public boolean remove(K key, V expected) {
     Given.notNull(expected, "expected");
     byte[] stored = format.key(key);
@@ -141,8 +152,8 @@ public final class TransactionMap<K, V> {
   }
 
   /**
-   * Writes what the function makes of the value, which is null when there is none. If it makes
-   * null, the value is removed. The expiry stays.
+   * Passes the current value, or null if there is none, to the function, and writes the result. If
+   * the function returns null, the value is removed. The expiry stays.
    *
    * @return the new value, or null
    */
@@ -152,7 +163,10 @@ public final class TransactionMap<K, V> {
     return change(format.key(key), found -> function.apply(key, found));
   }
 
-  /** The same, with a new value that expires so long after the commit. */
+  /**
+   * As {@link #compute(Object, BiFunction)}, but the new value expires {@code timeToLive} after the
+   * commit.
+   */
   public @Nullable V compute(
       K key,
       BiFunction<? super K, ? super @Nullable V, ? extends @Nullable V> function,
@@ -163,7 +177,7 @@ public final class TransactionMap<K, V> {
         format.key(key), found -> function.apply(key, found), made -> put(key, made, timeToLive));
   }
 
-  /** As {@link #compute(Object, BiFunction)}, of a key that is encoded already. */
+  /** As {@link #compute(Object, BiFunction)}, for an encoded key. */
   @Nullable V change(byte[] stored, Function<@Nullable V, ? extends @Nullable V> function) {
     return change(stored, function, made -> rewrite(stored, format.value(made)));
   }
@@ -181,8 +195,9 @@ public final class TransactionMap<K, V> {
   }
 
   /**
-   * Writes this value if the key has none, else what the function makes of the present value and
-   * this one. If it makes null, the value is removed. The expiry stays.
+   * Writes the given value if the key has none. Otherwise passes the current value and the given
+   * value to the function, and writes the result. If the function returns null, the value is
+   * removed. The expiry stays.
    *
    * @return the new value, or null
    */
@@ -193,7 +208,10 @@ public final class TransactionMap<K, V> {
     return compute(key, (same, found) -> found == null ? value : function.apply(found, value));
   }
 
-  /** The same, with a new value that expires so long after the commit. */
+  /**
+   * As {@link #merge(Object, Object, BiFunction)}, but the new value expires {@code timeToLive}
+   * after the commit.
+   */
   public @Nullable V merge(
       K key,
       V value,
@@ -205,7 +223,10 @@ public final class TransactionMap<K, V> {
         key, (same, found) -> found == null ? value : function.apply(found, value), timeToLive);
   }
 
-  /** Lets the value expire so long after the commit; false if there is none. */
+  /**
+   * Makes the value expire {@code timeToLive} after the commit; returns false if the key has no
+   * value.
+   */
   public boolean expireAfter(K key, Duration timeToLive) {
     return guarded().update(Update.expireAfter(format.key(key), timeToLive));
   }

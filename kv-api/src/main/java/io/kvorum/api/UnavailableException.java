@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The call was not carried out: there was no leader or no majority before its deadline, or this
- * replica is closed. A write that ends with this has changed nothing and never will.
+ * replica is closed. A write that ends with this exception has changed nothing and never will.
  *
  * <p>Example: {@link TryLaterException}.
  */
@@ -21,7 +21,7 @@ public sealed class UnavailableException extends TryLaterException permits LockB
     super(message, cause);
   }
 
-  /** A hint how long to wait before trying again, here or at another replica. */
+  /** A hint for how long to wait before trying again, on this or another replica. */
   @Override
   public Duration retryAfter() {
     return SOON;

@@ -8,10 +8,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An atomic change of one key that depends on its value. The log applies it to the value that the
- * key has at the commit, so it needs no read before, and concurrent updates do not conflict. Pass
- * it to {@link ReplicatedKv#update}, {@link ReplicatedKv#write(java.util.List, java.util.List)} or
- * {@link Transaction#update}. Immutable.
+ * An atomic change of one key that depends on its value. An update is applied to the value that the
+ * key has at the commit, so it needs no prior read, and concurrent updates do not conflict. Pass an
+ * update to {@link ReplicatedKv#update}, {@link ReplicatedKv#write(java.util.List, java.util.List)}
+ * or {@link Transaction#update}. Immutable.
  *
  * <pre>{@code
  * long highest = kv.update(Update.max(record, 42)).numbers().get(0);
@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * creates never expires. {@link #withTimeToLive} and {@link #withTimeToLiveIfAbsent} change that.
  *
  * <p><b>Large values</b> cannot be updated. The call ends with {@link LargeValueException}, or with
- * {@link InvalidArgumentException} if the commit of a transaction finds one.
+ * {@link InvalidArgumentException} if the commit of a transaction finds a large value.
  */
 public final class Update {
 
   private static final byte[] NONE = {};
 
-  /** What an update does. Later versions may add kinds. */
+  /** The operation of an update. Later versions may add kinds. */
   public enum Kind {
     ADD,
     MIN,
@@ -42,7 +42,7 @@ public final class Update {
     COMPARE_AND_DELETE,
     EXPIRE;
 
-    /** Whether it changes a number. The other kinds have a condition, which may not hold. */
+    /** Whether this kind changes a number. The other kinds have a condition, which may not hold. */
     public boolean isNumeric() {
       return this == ADD || this == MIN || this == MAX;
     }
@@ -86,12 +86,12 @@ public final class Update {
     return of(Kind.ADD, key, NONE, Codec.int64().encode(delta));
   }
 
-  /** Writes the number if the key is absent or has a higher one. */
+  /** Writes the number if the key is absent or has a higher number. */
   public static Update min(byte[] key, long number) {
     return of(Kind.MIN, key, NONE, Codec.int64().encode(number));
   }
 
-  /** Writes the number if the key is absent or has a lower one. */
+  /** Writes the number if the key is absent or has a lower number. */
   public static Update max(byte[] key, long number) {
     return of(Kind.MAX, key, NONE, Codec.int64().encode(number));
   }
@@ -121,7 +121,7 @@ public final class Update {
   }
 
   /**
-   * The same update, after which the value expires so long after the commit.
+   * The same update, after which the value expires {@code timeToLive} after the commit.
    *
    * @param timeToLive as in {@link Mutation#put(byte[], byte[], Duration)}
    * @throws InvalidArgumentException if this update deletes
@@ -169,7 +169,7 @@ public final class Update {
     return value.clone();
   }
 
-  /** 0 for none. */
+  /** The time to live in milliseconds; 0 for none. */
   public long timeToLiveMillis() {
     return timeToLiveMillis;
   }
@@ -180,12 +180,12 @@ public final class Update {
   }
 
   /**
-   * For implementations of the store: the effect of this update. It changes nothing itself.
+   * For implementations of the store: the effect of this update. This method writes nothing.
    *
    * @param current the value of the key and its expiry, or a delete if the key has no value
    * @return the mutation to write, which is {@code current} itself if nothing changes; null if the
    *     condition does not hold
-   * @throws InvalidArgumentException if the value is no number, or the sum overflows
+   * @throws InvalidArgumentException if the value is not a number, or the sum overflows
    * @hidden
    */
   public @Nullable Mutation applyTo(Mutation current) {
@@ -234,7 +234,7 @@ public final class Update {
         "the value of key " + shownKey() + " " + why + "; nothing was written");
   }
 
-  /* A key may have 64 KiB, and the log remembers a refusal. */
+  /* A key may have 64 KiB, and the message of a refusal is stored. */
   private String shownKey() {
     int shown = Math.min(key.length, 64);
     return HexFormat.of().formatHex(key, 0, shown) + (shown < key.length ? "..." : "");

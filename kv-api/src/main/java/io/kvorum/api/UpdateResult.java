@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a write with updates: all of it was applied, or none. Immutable.
+ * The result of a write with updates: the write was applied completely or not at all. Immutable.
  *
  * <p>Example: {@link Update}.
  */

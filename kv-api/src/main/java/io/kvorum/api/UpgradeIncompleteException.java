@@ -23,7 +23,7 @@ public final class UpgradeIncompleteException extends TryLaterException {
     this.members = List.copyOf(members);
   }
 
-  /** The names of the replicas that must be upgraded, or do not answer. */
+  /** The names of the members that must be upgraded, or do not respond. */
   public List<String> members() {
     return members;
   }

@@ -37,7 +37,7 @@ public final class WriteConflictException extends ConflictException {
             + "; read again at a newer timestamp and retry");
   }
 
-  /** Of a transaction whose reads were checked elsewhere. */
+  /** Creates the exception for a transaction whose reads were checked elsewhere. */
   public WriteConflictException(ConflictKind kind, byte[] key) {
     this(kind, key, "it has changed since the transaction began; run the transaction again");
   }

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * What a lease sends to the log of one group. Each batch renews the lease, so a renewal is a batch
- * without steps.
+ * The request that a lease sends to the log of one group. Each batch renews the lease, so a renewal
+ * is a batch without steps.
  *
- * @param sequence rises with each batch; the log ignores a batch that a later one has passed
+ * @param sequence rises with each batch; the log ignores a batch that a later batch has overtaken
  * @param acknowledged the sequence of the last batch whose reply has arrived; 0 for none, and then
  *     this batch opens the lease if the group does not know it
  * @param owner tells an operator where the lease was opened

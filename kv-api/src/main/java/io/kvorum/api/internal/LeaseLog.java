@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of leases into the logs of a store. A node has one for each of its stores. No method
- * blocks. Thread-safe.
+ * Submits the batches of leases to the logs of a store. A node has one such object for each of its
+ * stores. No method blocks. Thread-safe.
  */
 public interface LeaseLog {
 
@@ -17,15 +17,15 @@ public interface LeaseLog {
 
     LeaseLog leaseLog();
 
-    /** That of each call of this view of the store. */
+    /** The timeout of each call of this view of the store. */
     Duration timeout();
   }
 
   /** Why a lease has lost locks. */
   enum Loss {
-    /** Its owner got no renewal confirmed in time. */
+    /** The owner of the lease got no renewal confirmed in time. */
     NOT_RENEWED,
-    /** The group has ended it, because no renewal came. */
+    /** The group has ended the lease, because no renewal came. */
     EXPIRED,
     /** A lock's key was deleted or overwritten, by an operator for example. */
     REVOKED
@@ -35,19 +35,22 @@ public interface LeaseLog {
   String owner();
 
   /**
-   * The group whose state machine can keep these keys. Null if there is none: a member runs an
-   * earlier release, or the keys lie in several groups.
+   * The group whose state machine can keep these keys for a lease. Null if there is none: a member
+   * runs an earlier release, or the keys lie in several groups.
    */
   @Nullable String groupOf(KeyRange keys);
 
   /** The group that holds a key, whether or not it keeps leases. */
   String holderOf(byte[] key);
 
-  /** Sends a batch, past the limit of writes in flight. It may be carried out after it failed. */
+  /**
+   * Sends a batch, exempt from the limit of writes in flight. The batch may still be applied after
+   * the future has failed.
+   */
   CompletableFuture<LeaseReply> submit(String group, LeaseBatch batch, Duration timeout);
 
   /**
-   * Refuses a call that would write this in the calling thread.
+   * Checks that the calling thread may write this key and value.
    *
    * @throws io.kvorum.api.InvalidArgumentException if the key or the value is too long
    * @throws IllegalStateException in the body of a transaction
@@ -57,7 +60,7 @@ public interface LeaseLog {
   /** Whether the replica has closed or failed, so that no batch will be carried out any more. */
   boolean hasStopped();
 
-  /** What a test has skipped of the time of this node. */
+  /** The time that a test has skipped on this node. */
   SkippedTime skippedTime();
 
   /** Counts and logs a loss. */

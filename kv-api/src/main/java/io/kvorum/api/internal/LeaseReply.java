@@ -4,11 +4,11 @@ package io.kvorum.api.internal;
 import java.util.List;
 
 /**
- * What the log answers to a {@link LeaseBatch}.
+ * The reply of the state machine to a {@link LeaseBatch}.
  *
  * @param results one for each step, in their order
- * @param notices what others have done to entries since the acknowledged batch: {@code HELD} after
- *     a hand-over, or {@code DETACHED}. They are newer than the results
+ * @param notices the changes that other writers have made to entries since the acknowledged batch:
+ *     {@code HELD} after a hand-over, or {@code DETACHED}. The notices are newer than the results
  */
 public record LeaseReply(
     Status status, long commitTs, List<StepResult> results, List<StepResult> notices) {
@@ -21,7 +21,7 @@ public record LeaseReply(
     STALE,
     /** The lease has expired or was closed. */
     ENDED,
-    /** The group has as many leases as it can. */
+    /** The group has reached its limit of leases. */
     FULL
   }
 
@@ -30,7 +30,7 @@ public record LeaseReply(
     notices = List.copyOf(notices);
   }
 
-  /** Of a batch that has changed nothing. */
+  /** The reply to a batch that has changed nothing. */
   public static LeaseReply refused(Status status) {
     return new LeaseReply(status, 0, List.of(), List.of());
   }

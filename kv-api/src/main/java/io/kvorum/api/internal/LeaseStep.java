@@ -7,7 +7,8 @@ import java.util.UUID;
 
 /**
  * One change of one entry of a lease. An entry is a claim to a lock, or an announced key. A step
- * that is carried out twice has the effect of one. The arrays are not copied.
+ * that is carried out twice has the same effect as when it is carried out once. The arrays are not
+ * copied.
  */
 public sealed interface LeaseStep {
 
@@ -18,7 +19,7 @@ public sealed interface LeaseStep {
    * Takes a free seat of a lock, or finds the seat that the entry was given.
    *
    * @param waits whether the entry joins the queue if all seats are taken
-   * @param since of the ticket that the entry has; 0 for none
+   * @param since the timestamp of the entry's ticket; 0 for none
    */
   record Acquire(UUID entry, String lock, int permits, String holder, boolean waits, long since)
       implements LeaseStep {}
@@ -27,7 +28,7 @@ public sealed interface LeaseStep {
   record Keep(UUID entry, String lock, int permits, int seat) implements LeaseStep {}
 
   /**
-   * Leaves the queue or the seat, which goes to the first in the queue.
+   * Leaves the queue or the seat, which passes to the first waiter.
    *
    * @param since as in {@link Acquire}
    */
@@ -36,7 +37,7 @@ public sealed interface LeaseStep {
   /**
    * Writes a value that lives as long as the lease.
    *
-   * @param overwrites false: another value of the key stays
+   * @param overwrites if false, a different value of the key is not replaced
    */
   record Announce(UUID entry, byte[] key, byte[] value, boolean overwrites) implements LeaseStep {
 
@@ -72,7 +73,7 @@ public sealed interface LeaseStep {
     }
   }
 
-  /** Whether it may store more than there was. */
+  /** Whether the step may increase the amount of stored data. */
   default boolean adds() {
     return this instanceof Acquire || this instanceof Announce;
   }

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The keys and values of locks, as {@link io.kvorum.api.lock} specifies them. Users can write any
- * bytes there, so each decoder answers null for bytes of another form.
+ * bytes there, so each decoder returns null for bytes of another form.
  */
 public final class LockKeys {
 
-  /** What all keys of locks begin with. */
+  /** The prefix of all keys of locks. */
   public static final String NAME = "kvorum.lock/";
 
   private static final byte[] PREFIX = NAME.getBytes(UTF_8);
@@ -58,7 +58,8 @@ public final class LockKeys {
    *
    * @param owner the id of the claim that holds it
    * @param holder the candidate of an election; for other locks the node, or empty
-   * @param queueFrom no ticket of the lock is older; a scan of the queue skips the deleted ones so
+   * @param queueFrom no ticket of the lock is older; this lets a scan of the queue skip deleted
+   *     tickets
    */
   public record Seat(UUID owner, String holder, long queueFrom) {
 
@@ -79,7 +80,7 @@ public final class LockKeys {
    * A place in the queue of a lock.
    *
    * @param since a timestamp, which orders the queue
-   * @param id of the claim that waits
+   * @param id the id of the claim that waits
    */
   public record Ticket(String lock, long since, UUID id) {
 
@@ -92,7 +93,7 @@ public final class LockKeys {
     }
   }
 
-  /** The value of a ticket: what its seat will be written with. */
+  /** The value of a ticket: the data that is written into the seat when the waiter gets it. */
   public record Waiter(String holder, long timeToLiveMillis) {
 
     public byte[] encode() {

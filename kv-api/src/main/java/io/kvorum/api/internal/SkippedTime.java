@@ -18,7 +18,7 @@ public final class SkippedTime {
   /** An open lease. */
   public interface Renewer {
 
-    /** Renews now. Completes when the lease has acted on the answers, and on the time. */
+    /** Renews now. Completes when the lease has acted on the responses and on the current time. */
     CompletableFuture<Void> renewNow();
   }
 
@@ -39,7 +39,7 @@ public final class SkippedTime {
     leases.remove(lease);
   }
 
-  /** Has all open leases renew, see {@link Renewer#renewNow}. */
+  /** Renews all open leases, see {@link Renewer#renewNow}. */
   public CompletableFuture<Void> renewLeases() {
     return CompletableFuture.allOf(
         leases.stream().map(Renewer::renewNow).toArray(CompletableFuture<?>[]::new));

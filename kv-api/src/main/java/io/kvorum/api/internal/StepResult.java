@@ -4,11 +4,12 @@ package io.kvorum.api.internal;
 import java.util.UUID;
 
 /**
- * The state of an entry of a lease, after a step of its own or a change by others.
+ * The state of an entry of a lease, after a step of its own or a change by another writer.
  *
  * @param seat the number of the seat, with {@link Kind#HELD}
- * @param timestamp the token with {@link Kind#HELD}; that of the ticket with {@link Kind#WAITING}
- * @param why with {@link Kind#INVALID}
+ * @param timestamp the token with {@link Kind#HELD}; the timestamp of the ticket with {@link
+ *     Kind#WAITING}
+ * @param why the reason, with {@link Kind#INVALID}
  */
 public record StepResult(UUID entry, Kind kind, int seat, long timestamp, String why) {
 
@@ -16,13 +17,13 @@ public record StepResult(UUID entry, Kind kind, int seat, long timestamp, String
   public enum Kind {
     /** The entry holds a seat. */
     HELD,
-    /** It stands in the queue. */
+    /** The entry waits in the queue. */
     WAITING,
-    /** All seats are taken, and it did not want to wait. */
+    /** All seats are taken, and the step does not wait. */
     BUSY,
-    /** Its seat or key belongs to another. */
+    /** The entry's seat or key belongs to another owner. */
     LOST,
-    /** It is announced, released or withdrawn. */
+    /** The entry was announced, released or withdrawn. */
     DONE,
     /** Nothing has changed: a prepared transaction locks a key. */
     LOCKED,

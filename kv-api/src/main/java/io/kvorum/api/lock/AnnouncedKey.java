@@ -30,7 +30,7 @@ final class AnnouncedKey extends Entry {
   private long checked;
 
   /**
-   * @param newest the entry that the lease has begun last for each key
+   * @param newest the lease's most recently started entry for each key
    */
   AnnouncedKey(Keeper keeper, MapEntryBytes bytes, Map<ByteBuffer, AnnouncedKey> newest) {
     super(keeper);
@@ -53,7 +53,7 @@ final class AnnouncedKey extends Entry {
     }
   }
 
-  /* If it was never written, the earlier value goes on. */
+  /* If this entry was never written, the earlier value stays announced. */
   private void forget() {
     AnnouncedKey earlier = predecessor;
     while (earlier != null && earlier.isLeaving) {
@@ -87,7 +87,7 @@ final class AnnouncedKey extends Entry {
   @Override
   void answered(StepResult result, Validity validity) {
     if (result.kind() != StepResult.Kind.DONE) {
-      keeper.leave(this); // the guard has fallen, or the value is another program's
+      keeper.leave(this); // the guard failed, or another program has written
     } else if (!isWritten) {
       isWritten = true;
       for (AnnouncedKey old = predecessor; old != null; old = old.predecessor) {
@@ -111,7 +111,7 @@ final class AnnouncedKey extends Entry {
     keeper.leave(this);
   }
 
-  /* No renewal looks at the key, so a read finds out whether another program has removed it. */
+  /* No renewal checks the key, so a read finds out whether another program has removed the key. */
   @Override
   void tick(long now) {
     if (!isWritten && keeper.isTimedOut(begun)) {

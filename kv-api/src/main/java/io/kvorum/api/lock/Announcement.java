@@ -26,8 +26,8 @@ public final class Announcement<V> implements AutoCloseable {
   }
 
   /**
-   * Announces another value of the key, in one commit: readers see no gap. If it throws, the lease
-   * goes on with the earlier value.
+   * Announces another value of the key, in one commit: readers see no gap. If this call throws, the
+   * lease keeps the earlier value.
    *
    * @throws IllegalStateException if this announcement or its lease is closed
    */
@@ -40,8 +40,8 @@ public final class Announcement<V> implements AutoCloseable {
 
   /**
    * Removes the entry, also in an interrupted thread. A value that was written or announced later
-   * stays. If the store cannot be reached, the lease tries again until it is closed. Closing it
-   * again does nothing.
+   * stays. If the store cannot be reached, the lease tries again until it is closed. A second close
+   * does nothing.
    */
   @Override
   public synchronized void close() {

@@ -2,11 +2,11 @@
 package io.kvorum.api.lock;
 
 /**
- * Carries the steps of a lease's entries to the store, and tells the {@link Keeper} how each has
- * ended, once. Only the lease's thread uses it.
+ * Carries the steps of a lease's entries to the store, and reports the outcome of each step to the
+ * {@link Keeper}, once. Only the lease's thread uses a channel.
  */
 sealed interface Channel permits LogChannel, TransactionChannel {
 
-  /** Queues the entry. Its step is the one that it wants when its turn has come. */
+  /** Queues the entry. The entry chooses its step only when the channel sends it. */
   void add(Entry entry);
 }

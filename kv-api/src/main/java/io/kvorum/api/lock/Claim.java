@@ -16,14 +16,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A wish for a lock, from its first step until the lock is given back, or the wish given up. */
+/**
+ * A request for a lock, from its first step until the lock is released or the request is abandoned.
+ */
 final class Claim extends Entry {
 
   /**
-   * What the caller asks for.
+   * The arguments of the caller.
    *
    * @param permits how many seats the lock has
-   * @param longestWait zero: one look
+   * @param longestWait zero for a single attempt
    */
   record Wish(String lock, int permits, String holder, Duration longestWait) {}
 
@@ -35,15 +37,20 @@ final class Claim extends Entry {
   private @Nullable Future<?> alarm;
   private @Nullable HeldLock lock;
 
-  /** Of its ticket; 0 while it has had none. */
+  /** The timestamp of the claim's ticket; 0 while it has had none. */
   private long since;
 
-  /** Set while it is known to stand in the queue: a later hand-over is then the whole truth. */
+  /**
+   * Set while the claim is known to be in the queue: a later hand-over then needs no confirmation.
+   */
   private @Nullable Validity queued;
 
   private long queuedTs;
 
-  /** The last hand-over that the watch has told, perhaps before the step that queued it ended. */
+  /**
+   * The last hand-over that the watch has reported, possibly before the step that queued the claim
+   * has ended.
+   */
   private @Nullable StepResult handover;
 
   /** The last failure of a step, if none has succeeded since. */
@@ -58,7 +65,7 @@ final class Claim extends Entry {
     this.answers = answers;
   }
 
-  /** The lock, or why not. Cancel it to give the claim up. Any thread. */
+  /** The lock, or the error. Cancel the future to abandon the claim. Any thread. */
   CompletableFuture<HeldLock> result() {
     return result;
   }
@@ -188,7 +195,7 @@ final class Claim extends Entry {
   void failed(RuntimeException why) {
     trouble = why;
     if (lock != null) {
-      return; // its validity decides
+      return; // the validity of the lock decides
     }
     boolean isFirstLook = since == 0;
     if (!keeper.mayPass(why) || (isFirstLook && why instanceof DiskFullException)) {
@@ -228,7 +235,7 @@ final class Claim extends Entry {
     return System.nanoTime() - begun >= wish.longestWait().toNanos();
   }
 
-  /* Without an answer the first look goes on: it counts however short the wait is. */
+  /* The first attempt continues until it has a response, however short the wait is. */
   private void waitIsOver() {
     if (lock != null) {
       return;
@@ -247,7 +254,7 @@ final class Claim extends Entry {
 
   // ---- ends ----------------------------------------------------------------------------------
 
-  /* The caller is told once nothing is left of the claim. */
+  /* The caller gets the error once nothing is left of the claim. */
   private void giveUp(RuntimeException why) {
     if (!isLeaving) {
       var unused = left.thenRun(() -> fail(why));
@@ -286,7 +293,7 @@ final class Claim extends Entry {
     if (lock == null) {
       giveUp(new UnavailableException("the lease was closed", null));
     } else {
-      boolean unused = lock.lose(); // before the commit that gives it to others
+      boolean unused = lock.lose(); // before the commit that releases the lock
       giveBack();
     }
   }

@@ -10,30 +10,32 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A claim or an announcement of a lease. It says which step brings the store to the state that it
- * wants, and is told what came of the step. Only the lease's thread uses it.
+ * A claim or an announcement of a lease. The entry chooses the step that brings the store to the
+ * desired state, and receives the result of that step. Only the lease's thread uses an entry.
  */
 abstract sealed class Entry permits Claim, AnnouncedKey {
 
   final Keeper keeper;
   final UUID id;
 
-  /** Completes once it is out of the store, or the store was not reached in time for that. */
+  /** Completes once the entry is removed from the store, or the removal has timed out. */
   final CompletableFuture<Void> left = new CompletableFuture<>();
 
-  /** Where its steps go; null until it is routed again. */
+  /** The channel for the entry's steps; null until the entry is routed again. */
   @Nullable Channel channel;
 
-  /** Whether the lease keeps it in the group of its channel, as far as replies have told. */
+  /**
+   * Whether the lease keeps the entry in the group of its channel, according to the replies so far.
+   */
   boolean isAttached;
 
-  /** Whether a step of it is queued, under way, or waits to be tried again. */
+  /** Whether a step of the entry is queued, under way, or waiting for a retry. */
   boolean isSending;
 
-  /** Whether it wants another step after that one. */
+  /** Whether the entry needs another step after the current step. */
   boolean wantsMore;
 
-  /** Whether a step of it may have been carried out, and whether one is under way. */
+  /** Whether a step of the entry may have been carried out, and whether a step is under way. */
   boolean mayBeStored;
 
   boolean isUnderWay;
@@ -42,7 +44,7 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
   long leavingSince;
   int failures;
 
-  /** When its last step was sent. */
+  /** When the entry's last step was sent. */
   long sent;
 
   Entry(Keeper keeper) {
@@ -50,30 +52,35 @@ abstract sealed class Entry permits Claim, AnnouncedKey {
     this.id = keeper.nextId();
   }
 
-  /** The keys that its group must hold. */
+  /** The keys that the entry's group must hold. */
   abstract KeyRange keys();
 
-  /** What each of its writes must pass; null for none. Any thread. */
+  /** The guard that each write of the entry must pass; null for none. Any thread. */
   @Nullable Guard guard() {
     return null;
   }
 
-  /** The step that keeps it in the store. */
+  /** The step that keeps the entry in the store. */
   abstract LeaseStep stay();
 
-  /** The step that takes it out. */
+  /** The step that removes the entry from the store. */
   abstract LeaseStep leave();
 
   /** The result of {@link #stay}, or a notice: HELD, WAITING, BUSY, LOST or DONE. */
   abstract void answered(StepResult result, Validity validity);
 
-  /** A result that is in doubt, or came while it is leaving. Its next step must cover that. */
+  /**
+   * Receives a result that is in doubt, or that arrived while the entry was leaving. The entry's
+   * next step must allow for that result.
+   */
   void mayHave(StepResult result) {}
 
-  /** A step to stay has failed. It is tried again, unless this makes the entry leave. */
+  /**
+   * A {@link #stay} step has failed. The step is retried, unless this call makes the entry leave.
+   */
   abstract void failed(RuntimeException why);
 
-  /** Renewals of the lease no longer keep it. */
+  /** Renewals of the lease no longer keep the entry. */
   void detached(boolean hasExpired) {}
 
   /** Called many times in each time to live. */

@@ -18,9 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes the one claim that a commit gives a seat to. All leases of a node's store share it, and its
- * one watch, which is open only while claims wait. The watch may end at any time: the next renewal
- * tells of a hand-over, too. Thread-safe.
+ * Wakes the one claim that a commit gives a seat to. All leases of a node's store share this object
+ * and its single watch, which is open only while claims wait. The watch may end at any time: the
+ * next renewal reports a hand-over, too. Thread-safe.
  */
 final class Handovers {
 
@@ -47,7 +47,10 @@ final class Handovers {
     claims.put(claim, granted);
   }
 
-  /** The state machine does not see the ticket of this claim, and deletes a seat in its place. */
+  /**
+   * Adds a claim whose ticket the state machine does not see. The state machine deletes a seat
+   * instead of handing it to this claim.
+   */
   void addUnattached(UUID claim, String lock, Runnable freed) {
     unattached.put(claim, new Unattached(lock, freed));
   }
@@ -57,7 +60,7 @@ final class Handovers {
     claims.remove(claim);
   }
 
-  /** Makes sure that the hand-overs after this timestamp are told. */
+  /** Makes sure that the hand-overs after this timestamp are reported. */
   void follow(ReplicatedKv kv, long afterTs) {
     Watch opened;
     Watch earlier;
@@ -149,7 +152,7 @@ final class Handovers {
 
     @Override
     public void onError(Throwable why) {
-      ended(this); // a waiting claim opens another one at its next tick
+      ended(this); // a waiting claim opens a new watch at its next tick
     }
 
     @Override

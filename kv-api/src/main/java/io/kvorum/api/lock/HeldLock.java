@@ -12,14 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A lock, a permit of a semaphore or a leadership, while it is held. It belongs to this object, not
- * to a thread: any thread may use it. {@link #close} releases it.
+ * A lock, a permit of a semaphore or a leadership, while it is held. The lock belongs to this
+ * object, not to a thread: any thread may use it. {@link #close} releases it.
  *
- * <p>No process can be sure that it still holds a lock: it may have stopped for a minute since it
- * asked. So hand the lock to the store with {@link ReplicatedKv#guardedBy}. A guarded write happens
- * only if the lock is still held when the write takes its place in the log. For a system outside of
- * the store, send the {@link #token} with each request, and let that system refuse a lower token
- * than it has seen.
+ * <p>No process can be sure that it still holds a lock: it may have stopped for a minute since its
+ * last check. So pass the lock to the store with {@link ReplicatedKv#guardedBy}. A guarded write
+ * happens only if the lock is still held when the write takes its place in the log. For a system
+ * outside of the store, send the {@link #token} with each request, and let that system refuse a
+ * lower token than the highest that it has seen.
  *
  * <pre>{@code
  * HeldLock lock = lease.lock("report", Duration.ofSeconds(5));
@@ -34,7 +34,9 @@ public final class HeldLock implements Guard, AutoCloseable {
 
   private enum State {
     HELD,
-    /** Its validity was seen to be over, and the lease has not told the listeners yet. */
+    /**
+     * The lock's validity was seen to have ended, and the lease has not called the listeners yet.
+     */
     OVERDUE,
     LOST,
     RELEASED
@@ -63,16 +65,16 @@ public final class HeldLock implements Guard, AutoCloseable {
 
   /**
    * A number that rises with each holder of the lock: the timestamp of the commit that gave the
-   * lock to this one.
+   * lock to this holder.
    */
   public long token() {
     return token;
   }
 
   /**
-   * Whether the lock is certainly held now. It turns false before the group gives the lock to
-   * another holder, and never turns true again. After a release that an operator has forced it
-   * turns false within a third of the time to live; guarded writes are refused at once.
+   * Whether the lock is certainly held now. The result turns false before the group gives the lock
+   * to another holder, and never turns true again. After a release that an operator has forced, the
+   * result turns false within a third of the time to live; guarded writes are refused at once.
    */
   public synchronized boolean isHeld() {
     if (state == State.HELD && !validity.lasts()) {
@@ -83,8 +85,8 @@ public final class HeldLock implements Guard, AutoCloseable {
 
   /**
    * Runs the listener, in a thread of the library, when the lock is lost without a {@link #close},
-   * also when its lease is closed. If the lock is lost already, it runs at once. You may add
-   * several listeners; one that waits holds up no other.
+   * also when its lease is closed. If the lock is already lost, the listener runs at once. You may
+   * add several listeners; a listener that blocks does not delay the others.
    */
   public void onLost(Runnable listener) {
     if (listener == null) {
@@ -103,7 +105,7 @@ public final class HeldLock implements Guard, AutoCloseable {
 
   /**
    * Throws {@link LockLostException} if the lock is no longer held at the commit of this
-   * transaction. A renewal of the lease is no conflict for the transaction.
+   * transaction. A renewal of the lease does not conflict with the transaction.
    */
   @Override
   public void check(Transaction transaction) {
@@ -119,7 +121,7 @@ public final class HeldLock implements Guard, AutoCloseable {
   /**
    * Releases the lock, also in an interrupted thread, and the claim that has waited longest gets
    * it. If the store cannot be reached within its timeout, the call returns, and the lease tries
-   * again until it is closed. Closing it again does nothing.
+   * again until it is closed. A second close does nothing.
    */
   @Override
   public void close() {
@@ -137,19 +139,19 @@ public final class HeldLock implements Guard, AutoCloseable {
     return seat.number();
   }
 
-  /** From now on these renewals keep it. One that comes too late revives nothing. */
+  /** From now on these renewals keep the lock. A renewal that comes too late does not revive it. */
   synchronized void validFor(Validity renewals) {
     if (isHeld()) {
       validity = renewals;
     }
   }
 
-  /** No further renewal keeps it, until {@link #validFor}. */
+  /** No further renewal keeps the lock, until {@link #validFor}. */
   synchronized void freeze() {
     validity = validity.frozen();
   }
 
-  /** Tells the listeners; false if it was lost or released before. */
+  /** Calls the listeners; returns false if the lock was already lost or released. */
   boolean lose() {
     List<Runnable> told;
     synchronized (this) {

@@ -37,11 +37,12 @@ import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. One thread owns all state of a lease: this class, its entries and channels.
- * It never waits, and runs no code of users. Other threads hand it tasks with run().
+ * That thread never waits, and runs no code of users. Other threads hand it tasks with run().
  *
  * An entry has at most one step under way. A failed step is sent again, with backoff, until the
- * entry gives up; a step that leaves is sent until it succeeds, because the lease would keep the key
- * for ever. An entry stays with a group until the group says that it does not keep it.
+ * entry gives up; a step that removes an entry is sent until it succeeds, because the lease would
+ * keep the key for ever. An entry stays with a group until the group reports that it no longer
+ * keeps the entry.
  */
 
 /** Keeps the entries of one lease in the store: routes their steps, repeats them, and renews. */
@@ -58,7 +59,7 @@ final class Keeper implements SkippedTime.Renewer {
   final Duration timeToLive;
   final Handovers handovers;
 
-  /** That of the store's calls; null if it is not known. */
+  /** The timeout of the store's calls; null if it is not known. */
   private final @Nullable Duration timeout;
 
   private final @Nullable LeaseLog log;
@@ -108,7 +109,7 @@ final class Keeper implements SkippedTime.Renewer {
     return new UUID(firstId.getMostSignificantBits(), low);
   }
 
-  /** What an operator sees as the holder of a lock: the node, if it is known. */
+  /** The holder of a lock as an operator sees it: the node, if it is known. */
   String owner() {
     return log == null ? "" : log.owner();
   }
@@ -121,7 +122,7 @@ final class Keeper implements SkippedTime.Renewer {
   }
 
   /**
-   * Takes a new entry in.
+   * Adds a new entry.
    *
    * @param start sends its first step
    */
@@ -150,12 +151,12 @@ final class Keeper implements SkippedTime.Renewer {
     }
   }
 
-  /** Has the lease's thread run a task, unless the lease has ended. */
+  /** Runs a task on the lease's thread, unless the lease has ended. */
   void run(Runnable task) {
     var unused = later(0, task);
   }
 
-  /** The same after a time; null if the lease has ended. */
+  /** As {@link #run}, after a delay; returns null if the lease has ended. */
   @Nullable Future<?> later(long nanos, Runnable task) {
     try {
       return thread.schedule(() -> reporting(task), nanos, TimeUnit.NANOSECONDS);
@@ -168,14 +169,17 @@ final class Keeper implements SkippedTime.Renewer {
     try {
       task.run();
       reportLosses();
-    } catch (Throwable e) { // the executor would keep it in a future, unseen
+    } catch (Throwable e) { // the executor would hide the error in a future
       Thread.currentThread()
           .getUncaughtExceptionHandler()
           .uncaughtException(Thread.currentThread(), e);
     }
   }
 
-  /** Waits for what a task begins, whatever interrupts come. The store's timeouts bound it. */
+  /**
+   * Runs a task and waits for {@code end}, ignoring interrupts. The store's timeouts bound the
+   * wait.
+   */
   void runAndAwait(Runnable task, CompletableFuture<Void> end) {
     if (later(0, task) != null) {
       end.join();
@@ -190,7 +194,7 @@ final class Keeper implements SkippedTime.Renewer {
 
   // ---- steps ---------------------------------------------------------------------------------
 
-  /** Has the next step of the entry sent, after the one that is under way. */
+  /** Sends the next step of the entry, after any step that is under way. */
   void send(Entry entry) {
     if (!has(entry)) {
       return;
@@ -232,7 +236,7 @@ final class Keeper implements SkippedTime.Renewer {
   /**
    * A step was carried out.
    *
-   * @param attaches whether renewals of the lease keep what it has written
+   * @param attaches whether renewals of the lease keep the key that the step has written
    */
   void answered(
       Entry entry, LeaseStep step, StepResult result, Validity validity, boolean attaches) {
@@ -273,7 +277,7 @@ final class Keeper implements SkippedTime.Renewer {
       entry.failed(why);
     }
     if (entry.isLeaving && (!entry.mayBeStored || hasStopped())) {
-      remove(entry); // it is in no store, or expires
+      remove(entry); // the entry is not in the store, or will expire
       return;
     } else if (entry.isLeaving && (isTimedOut(entry.leavingSince) || !mayPass(why))) {
       entry.left.complete(null);
@@ -365,7 +369,7 @@ final class Keeper implements SkippedTime.Renewer {
       if (!entry.isLeaving) {
         entry.tick(now);
       } else if (isTimedOut(entry.leavingSince)) {
-        entry.left.complete(null); // the caller goes on, and so do the tries
+        entry.left.complete(null); // the caller returns; the retries continue
       }
       if (entry.channel instanceof LogChannel channel) {
         inUse.add(channel);
@@ -379,13 +383,13 @@ final class Keeper implements SkippedTime.Renewer {
     handovers.rest();
   }
 
-  /** Whether the routes name a group for the entry that is not the one of its channel. */
+  /** Whether the routes name a group for the entry that differs from the group of its channel. */
   boolean hasMoved(Entry entry) {
     try {
       Channel now = route(entry);
       return now != transactions && now != entry.channel;
     } catch (KvException | IllegalStateException e) {
-      return false; // its next step meets that, too
+      return false; // the entry's next step meets the same error
     }
   }
 
@@ -393,7 +397,10 @@ final class Keeper implements SkippedTime.Renewer {
     return now - last >= timeToLive.toNanos() / RENEWALS_PER_LIFE;
   }
 
-  /** Whether a call that began then must end. Without a known timeout, a failure since ends it. */
+  /**
+   * Whether a call that started at {@code begun} has timed out. If the timeout is not known, any
+   * failure since then counts as a timeout.
+   */
   boolean isTimedOut(long begun) {
     return timeout == null
         ? trouble != null && troubleAt - begun >= 0
@@ -414,7 +421,7 @@ final class Keeper implements SkippedTime.Renewer {
         && !hasStopped();
   }
 
-  /** The error of a claim that was taken out again, whatever became of its last step. */
+  /** The error of a claim that was withdrawn, whatever the outcome of its last step. */
   static RuntimeException nothingDone(RuntimeException why) {
     return why instanceof TryLaterException
         ? why
@@ -449,7 +456,7 @@ final class Keeper implements SkippedTime.Renewer {
     losses.clear();
   }
 
-  /** A call of the store, whose exceptions all come by its future. */
+  /** Calls the store, and returns every exception through the future. */
   static <T> CompletableFuture<T> caught(Supplier<CompletableFuture<T>> call) {
     try {
       return call.get();

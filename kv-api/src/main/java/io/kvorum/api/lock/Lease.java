@@ -28,13 +28,14 @@ import org.jspecify.annotations.Nullable;
  * that announce the process belong to its lease, and end when the process dies.
  *
  * <p>A lease is one record of the state machine, which the library renews as long as the lease is
- * open. Renewals and releases pass the limit of writes in flight and the disk reserve. {@link
- * #close} frees all that the lease holds. So does the log if the process dies, stops or is cut off
- * for longer than the time to live. The log counts that time, so no clock of a single host decides.
- * After an election every lease gets ten more seconds, or its time to live if that is shorter.
- * After a long outage, 15 minutes by default, it may also keep the time that it had left.
+ * open. Renewals and releases are exempt from the limit of writes in flight and the disk reserve.
+ * {@link #close} frees everything that the lease holds. The group does the same if the process
+ * dies, stops or is cut off for longer than the time to live. The clock of the log measures that
+ * time, so no clock of a single host decides. After an election every lease gets ten more seconds,
+ * or its time to live, whichever is shorter. After a long outage, 15 minutes by default, a lease
+ * may also keep the time that it had left.
  *
- * <p>A lock costs one small key, which is gone when nobody holds it. So a lock for each order or
+ * <p>A lock costs one small key, which is gone while the lock is free. So a lock for each order or
  * customer is a normal use. The keys begin with {@code kvorum.lock/}; leave them alone.
  *
  * <p>One lease is enough for a process. All methods may be called from any thread, but not in the
@@ -82,8 +83,8 @@ public final class Lease implements AutoCloseable {
    * Opens a lease. It costs nothing until it holds something.
    *
    * @param timeToLive from {@link #SHORTEST} to {@link #LONGEST}; the longest time for which a dead
-   *     process keeps its locks. Ten seconds suit most. With less than four, a pause of the garbage
-   *     collector or an election may cost the locks
+   *     process keeps its locks. Ten seconds suit most services. With less than four seconds, a
+   *     pause of the garbage collector or an election may cost the locks
    */
   public static Lease open(ReplicatedKv kv, Duration timeToLive) {
     given(kv, "kv");
@@ -96,13 +97,13 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Takes a lock, and waits for it while others hold it. The claim that has waited longest is next.
-   * The wait goes on while the store cannot be reached. If it ends early, even by an error or an
-   * interrupt, nothing is left behind.
+   * Takes a lock, and waits for it while it has another holder. The claim that has waited longest
+   * is next. The wait goes on while the store cannot be reached. If the wait ends early, even by an
+   * error or an interrupt, nothing is left behind.
    *
    * @param wait the longest wait for other holders; the store's own timeout comes on top. With zero
-   *     the call looks once
-   * @throws LockBusyException if others hold the lock for the whole wait
+   *     the call makes one attempt
+   * @throws LockBusyException if the lock has other holders for the whole wait
    * @throws UnavailableException if the store was not reached in time
    */
   public HeldLock lock(String name, Duration wait) {
@@ -122,8 +123,7 @@ public final class Lease implements AutoCloseable {
   /**
    * Takes one of the permits of a semaphore, and waits for it as {@link #lock} does.
    *
-   * @param permits the number that the semaphore has, up to {@link #MOST_PERMITS}; the same in
-   *     every call
+   * @param permits the total number of permits, up to {@link #MOST_PERMITS}; the same in every call
    * @throws InvalidArgumentException if the name is in use with another number
    */
   public HeldLock permit(String semaphore, int permits, Duration wait) {
@@ -142,7 +142,7 @@ public final class Lease implements AutoCloseable {
   /**
    * Becomes the leader of an election, and waits for that as {@link #lock} does.
    *
-   * @param candidate a text that {@link #leader} gives to everybody, such as an address
+   * @param candidate a text that {@link #leader} returns to every caller, such as an address
    */
   public HeldLock lead(String election, String candidate, Duration wait) {
     given(candidate, "candidate");
@@ -163,12 +163,13 @@ public final class Lease implements AutoCloseable {
 
   /**
    * Puts an entry into a map and keeps it there as long as this lease is open: a registry of live
-   * processes. The result changes or removes it. If the entry has expired during a pause, or was
-   * removed through the map, it is put again. A value that is put through the map or by another
-   * process stays, and outlives this lease. A later announcement of the same key replaces this one.
-   * An entry of a guarded map is renewed only while the guard stands.
+   * processes. Use the returned {@link Announcement} to change or remove the entry. If the entry
+   * has expired during a pause, or was removed through the map, it is put again. A value that is
+   * put through the map or by another process stays, and outlives this lease. A later announcement
+   * of the same key replaces this announcement. An entry of a guarded map is renewed only while the
+   * guard holds.
    *
-   * @throws InvalidArgumentException if the map is of another store than the lease
+   * @throws InvalidArgumentException if the map belongs to another store than the lease
    */
   public <K, V> Announcement<V> register(KvMap<K, V> map, K key, V value) {
     given(map, "map");
@@ -190,9 +191,10 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Frees everything that the lease holds in one commit, also in an interrupted thread. Its locks
-   * count as lost before. Calls that wait end with an {@link UnavailableException}. If the store
-   * cannot be reached, all of it expires after the time to live. Closing it again does nothing.
+   * Frees everything that the lease holds in one commit, also in an interrupted thread. The locks
+   * of the lease count as lost before that commit. Calls that wait end with an {@link
+   * UnavailableException}. If the store cannot be reached, everything expires after the time to
+   * live. A second close does nothing.
    */
   @Override
   public void close() {
@@ -220,7 +222,7 @@ public final class Lease implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       if (!claimed.cancel(true) && !claimed.isCompletedExceptionally()) {
-        return claimed.join(); // it came at the same moment
+        return claimed.join(); // the claim completed at the same time
       }
       throw new UnavailableException("interrupted while waiting for a lock", e);
     } catch (ExecutionException e) {

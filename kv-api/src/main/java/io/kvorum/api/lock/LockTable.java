@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * A busy queue leaves many deleted keys behind, which the store keeps for its retention. So a seat
  * remembers where its queue begins. That is safe: a claim that queues has read all seats as taken,
  * and a seat that changes hands meanwhile is a conflict. A seat that is left with an empty queue
- * keeps this for an hour, if there ever was a queue; else its key goes at once.
+ * keeps that position for an hour, if there ever was a queue; else its key goes at once.
  *
- * The seat of a dead process expires, and the next claim that looks gives it to the queue.
+ * The seat of a dead process expires, and the next claim that reads the seat gives it to the queue.
  */
 
 /** Gives the seats of locks to claims within transactions. Each key has a time to live. */
@@ -38,10 +38,10 @@ record LockTable(Duration timeToLive) {
   }
 
   /**
-   * Free seats are given away on the way, to the queue first. The token is left to the caller.
+   * Hands out the free seats, to the queued claims first. The caller sets the token.
    *
-   * @param queueTs a timestamp of the lock's queue from just before; 0: that of the transaction
-   *     counts
+   * @param queueTs a timestamp of the lock's queue that was read just before; 0 to use the read
+   *     timestamp of the transaction
    */
   StepResult acquire(Transaction tx, LeaseStep.Acquire step, long queueTs) {
     int number = take(tx, step);
@@ -73,7 +73,7 @@ record LockTable(Duration timeToLive) {
     return since;
   }
 
-  /* The number of the seat, which is written anew; -1 if others have them all. */
+  /* Writes the claim's seat and returns its number; -1 if other claims hold all seats. */
   private int take(Transaction tx, LeaseStep.Acquire step) {
     long queueFrom = 0;
     for (int i = 0; i < step.permits(); i++) {
@@ -102,7 +102,7 @@ record LockTable(Duration timeToLive) {
     return -1;
   }
 
-  /* Gives a seat to the first in the queue; null if it is empty. */
+  /* Gives a seat to the first in the queue; null if the queue is empty. */
   private static @Nullable UUID give(Transaction tx, SeatKey key, long queueFrom) {
     List<KeyValue> first = tx.scan(LockKeys.queue(key.lock(), queueFrom), 1);
     Ticket ticket = first.isEmpty() ? null : Ticket.decode(first.get(0).key());
@@ -128,7 +128,10 @@ record LockTable(Duration timeToLive) {
     return StepResult.held(step.entry(), step.seat(), 0);
   }
 
-  /** Leaves the queue, and the seat that the claim may have got; those of others stay. */
+  /**
+   * Leaves the queue, and the seat that the claim may have got; the seats and tickets of other
+   * claims stay.
+   */
   void release(Transaction tx, LeaseStep.Release step) {
     byte[] ticket = new Ticket(step.lock(), step.since(), step.entry()).encode();
     if (step.since() != 0 && tx.get(ticket) != null) {

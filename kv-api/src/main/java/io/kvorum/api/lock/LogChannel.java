@@ -21,13 +21,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The lease in the state machine of one group. One batch is under way at a time, so a busy lease
- * sends few large ones and needs no place among the writes in flight. Each batch renews the lease.
+ * sends few large batches and needs no place among the writes in flight. Each batch renews the
+ * lease.
  */
 final class LogChannel implements Channel {
 
   private static final int BATCH_BYTES = 256 * 1024;
 
-  /* Bounds of a batch's timeout. That of the store's calls does not count: it may be too short. */
+  /*
+   * Bounds of a batch's timeout. The timeout of the store's calls is not used: it may be too short.
+   */
   private static final Duration SHORTEST = Duration.ofSeconds(2);
   private static final Duration LONGEST = Duration.ofSeconds(30);
 
@@ -45,7 +48,7 @@ final class LogChannel implements Channel {
   private boolean isUnderWay;
   private boolean wantsRenewal;
 
-  /** The disk is low: the next batch renews and releases only, so that it passes. */
+  /** The disk is low: the next batch renews and releases only, so that it is accepted. */
   private boolean addsNothing;
 
   LogChannel(Keeper keeper, LeaseLog log, String group) {
@@ -77,7 +80,7 @@ final class LogChannel implements Channel {
     return isUnderWay;
   }
 
-  /** Ends a lease that has no entries here any more. If that fails, its record expires. */
+  /** Ends a lease that has no entries left in this group. If that fails, its record expires. */
   void endEmpty() {
     if (acknowledged != 0 && keeper.entriesOf(this).isEmpty()) {
       LeaseBatch end = batch(List.of(), true);
@@ -124,8 +127,8 @@ final class LogChannel implements Channel {
   }
 
   /*
-   * Moves entries from the queue into a batch. Those that the end of the lease takes out need no
-   * step, and go to ending if that is not null.
+   * Moves entries from the queue into a batch. Entries that the end of the lease removes need no
+   * step, and are added to the list "ending" if that list is not null.
    */
   private void take(List<Entry> entries, List<LeaseStep> steps, @Nullable List<Entry> ending) {
     long bytes = 0;
@@ -206,7 +209,7 @@ final class LogChannel implements Channel {
         keeper.failed(entries.get(i), why);
       }
     }
-    for (Entry entry : keeper.entriesOf(this)) { // this group may never tell that they have moved
+    for (Entry entry : keeper.entriesOf(this)) { // this group may never report their move
       if ((!entry.isSending || entries.contains(entry)) && keeper.hasMoved(entry)) {
         entry.channel = null;
         keeper.detached(entry, false);

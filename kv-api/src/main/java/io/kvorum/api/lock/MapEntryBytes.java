@@ -10,8 +10,8 @@ import java.lang.invoke.MethodType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of a {@link KvMap} as the store gets it. A map shows neither its codecs nor its guards
- * to users, so this reaches two methods of its package by their names.
+ * An entry of a {@link KvMap} in its encoded form. A map shows neither its codecs nor its guards to
+ * users, so this record calls two package-private methods by name.
  *
  * @param guard checks all guards of the map; null if it has none
  */

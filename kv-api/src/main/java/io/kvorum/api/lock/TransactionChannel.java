@@ -163,7 +163,7 @@ final class TransactionChannel implements Channel {
                         }));
   }
 
-  /* After this, a commit in doubt is in the store, or never will be. */
+  /* After this call, a commit in doubt is in the store, or never will be. */
   private static <T> CompletableFuture<T> fenced(ReplicatedKv store, RuntimeException why) {
     CompletableFuture<?> settled =
         why instanceof OutcomeUnknownException unknown && unknown.requestId().isPresent()
@@ -234,7 +234,7 @@ final class TransactionChannel implements Channel {
     }
   }
 
-  /* The transaction may be shared, so only trouble of the store ends it. */
+  /* The transaction may be shared, so only an error of the store ends it. */
   private static boolean stands(@Nullable Guard guard, Transaction tx) {
     try {
       if (guard != null) {

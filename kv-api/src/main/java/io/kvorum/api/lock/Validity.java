@@ -5,9 +5,10 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Until when some entries are certainly in the store, by this process's monotonic clock. That is
- * three quarters of the time to live after the last confirmed renewal was sent; the last quarter
- * covers what the clocks of the group may differ. Written by the lease's thread, read by any.
+ * The time until which some entries are certainly in the store, by this process's monotonic clock.
+ * That time is three quarters of the time to live after the last confirmed renewal was sent; the
+ * last quarter covers the difference between the clocks of the group. Written by the lease's
+ * thread, read by any.
  */
 final class Validity {
 
@@ -15,7 +16,7 @@ final class Validity {
   private volatile long until;
   private volatile long commitTs;
 
-  /** One that is over. */
+  /** A validity that has already ended. */
   Validity(LongSupplier clock) {
     this.clock = clock;
     this.until = clock.getAsLong();
@@ -34,7 +35,7 @@ final class Validity {
     return until - clock.getAsLong() > 0;
   }
 
-  /** Of the last renewal, whose answer told all that had happened to the entries. */
+  /** The commit timestamp of the last renewal, whose reply reported all changes of the entries. */
   long commitTs() {
     return commitTs;
   }
