@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Hands the times of calls to timers. A timer is registered when it has something to tell, because
- * most pairs of call and outcome never happen.
+ * Records the durations of calls in timers. A timer is registered at its first sample, because most
+ * pairs of call and outcome never occur.
  */
 final class CallTimers implements TimeObserver {
 

@@ -24,7 +24,7 @@ import java.util.function.Function;
  *
  * <table>
  * <caption>Meters</caption>
- * <tr><th>name</th><th>type</th><th>what</th></tr>
+ * <tr><th>name</th><th>type</th><th>meaning</th></tr>
  * <tr><td>kvorum.writes</td><td>timer</td><td>calls that write, by {@code kind} and
  *     {@code outcome}</td></tr>
  * <tr><td>kvorum.reads</td><td>timer</td><td>calls that read, by {@code kind} and
@@ -33,7 +33,8 @@ import java.util.function.Function;
  *     {@code stage}: waiting, log, majority, apply</td></tr>
  * <tr><td>kvorum.log.fsync</td><td>timer</td><td>fsyncs of the Raft log</td></tr>
  * <tr><td>kvorum.writes.in.flight</td><td>gauge</td><td>writes that have not ended</td></tr>
- * <tr><td>kvorum.writes.in.flight.limit</td><td>gauge</td><td>the limit of these</td></tr>
+ * <tr><td>kvorum.writes.in.flight.limit</td><td>gauge</td><td>the limit of writes in
+ *     flight</td></tr>
  * <tr><td>kvorum.live, kvorum.ready</td><td>gauge</td><td>1 or 0, as
  *     {@link KvNode#live} and {@link KvNode#ready}</td></tr>
  * <tr><td>kvorum.leader</td><td>gauge</td><td>1 on the replica that leads</td></tr>
@@ -42,7 +43,7 @@ import java.util.function.Function;
  * <tr><td>kvorum.elections</td><td>counter</td><td>votes of the group, failed ones
  *     included</td></tr>
  * <tr><td>kvorum.entries.behind</td><td>gauge</td><td>committed entries that a {@code member}
- *     lacks, as far as this replica has heard</td></tr>
+ *     lacks, as far as this replica knows</td></tr>
  * <tr><td>kvorum.transactions.conflicts</td><td>counter</td><td>runs that lost to another
  *     write</td></tr>
  * <tr><td>kvorum.transactions.retries</td><td>counter</td><td>runs that followed a
@@ -53,38 +54,40 @@ import java.util.function.Function;
  * <tr><td>kvorum.watches.delay</td><td>gauge</td><td>age of the oldest commit that the slowest
  *     watch has not delivered</td></tr>
  * <tr><td>kvorum.memory.used, kvorum.memory.max</td><td>gauge</td><td>by {@code area} of the memory
- *     budget: store and local are native memory of the two stores, writes are those in
- *     flight</td></tr>
+ *     budget: store and local are native memory of the two stores, writes is the memory of the
+ *     writes in flight</td></tr>
  * <tr><td>kvorum.disk.used</td><td>gauge</td><td>by {@code kind}: log, checkpoints, store</td></tr>
  * <tr><td>kvorum.disk.free, kvorum.disk.reserve</td><td>gauge</td><td>free space, and the free
  *     space below which writes are refused</td></tr>
  * <tr><td>kvorum.backup.age</td><td>gauge</td><td>as {@link KvNode#backupAge}; NaN on a replica
  *     that takes no backups</td></tr>
- * <tr><td>kvorum.cluster.nodes.silent, kvorum.cluster.nodes.needed, kvorum.cluster.groups.lacking</td>
- *       <td>gauge</td><td>nodes that do not answer, nodes that cannot be stopped now, groups that
+ * <tr><td>kvorum.cluster.nodes.silent, kvorum.cluster.nodes.needed,
+ *     kvorum.cluster.groups.lacking</td>
+ *       <td>gauge</td><td>nodes that do not respond, nodes that cannot be stopped now, groups that
  *       lack replicas; NaN except on the node that runs the placement loop</td></tr>
  * <tr><td>kvorum.cluster.nodes.drained, kvorum.placement.copies, kvorum.placement.paused</td>
  *     <td>gauge</td><td>nodes that get no replicas, copies under way, 1 while the loop is paused;
  *     NaN on the same nodes</td></tr>
- * <tr><td>kvorum.placement.steps</td><td>counter</td><td>by {@code kind}, as {@link io.kvorum.raft.KvCluster#steps}</td></tr>
- * <tr><td>kvorum.certificate.remaining</td><td>gauge</td><td>until the certificate ends; missing
- *     without TLS</td></tr>
+ * <tr><td>kvorum.placement.steps</td><td>counter</td><td>by {@code kind}, as {@link
+ *     io.kvorum.raft.KvCluster#steps}</td></tr>
+ * <tr><td>kvorum.certificate.remaining</td><td>gauge</td><td>time until the certificate expires;
+ *     missing without TLS</td></tr>
  * </table>
  *
  * <p>A further group has the same meters. A call of {@code groups().sharded()} may span groups, so
- * its time, its conflicts and its lost leases count at the node. Its log entries count at the
- * groups that hold them. All groups of a node report the same memory area {@code store}, which they
- * share.
+ * its time, its conflicts and its lost leases are counted in the meters of the node. Its log
+ * entries are counted in the meters of the groups that hold them. All groups of a node report the
+ * same memory area {@code store}, which they share.
  *
  * <p>The timers publish a histogram of sixteen buckets; a MeterFilter of yours can change that.
  * Once the replica is closed, the gauges are NaN. {@link #close} removes the meters. When a replica
- * or a group was started again, bind new metrics for it: they take the place of the old ones.
+ * or a group was started again, bind new metrics for it: the new meters replace the old meters.
  *
  * <p>Thread-safe.
  */
 public final class KvorumMetrics implements MeterBinder, AutoCloseable {
 
-  /** Registers the meters, and returns what takes that back. */
+  /** Registers the meters, and returns an action that removes them. */
   private final Function<MeterRegistry, Runnable> binding;
 
   /** Guarded by itself. */

@@ -8,7 +8,7 @@ import io.kvorum.raft.observe.TimeObserver;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 
-/** Hands the times of a replica's log entries and fsyncs to timers. */
+/** Records the durations of a replica's log entries and fsyncs in timers. */
 final class LogTimers implements TimeObserver {
 
   private final Meters meters;

@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
-/** A replica whose numbers are read: of the first group of a node, or of another one. */
+/**
+ * A replica whose metrics are read. It belongs to the first group of a node, or to a further group.
+ */
 interface Measured {
 
   NodeStatistics statistics();

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A gauge for each member of the group. Members come and go, so whenever one of these gauges is
- * read, this looks whether there are the right ones; a new one is seen at the next reading.
+ * A gauge for each member of the group. Members come and go, so each read of a gauge checks that
+ * the gauges match the members. The gauge of a new member appears at the next read.
  */
 final class MemberGauges {
 

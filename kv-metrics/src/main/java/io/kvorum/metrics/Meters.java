@@ -17,13 +17,16 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters of one replica in one registry, to be removed together. They take the place of those
- * with the same names and tags, which read the same replica before it was started again: a registry
- * would hand out the old ones, and they would tell of the stopped replica for ever. Thread-safe.
+ * The meters of one replica in one registry, to be removed together. They replace meters with the
+ * same names and tags, which belong to the same replica before its restart. Otherwise the registry
+ * would return the old meters, which would report the stopped replica for ever. Thread-safe.
  */
 final class Meters {
 
-  /* Two or three a decade, from a read of the cache to a call that ends at its deadline. */
+  /*
+   * Two or three buckets per power of ten, from a read of the cache to a call that ends at its
+   * deadline.
+   */
   private static final Duration[] BUCKETS = {
     Duration.ofNanos(100_000),
     Duration.ofNanos(200_000),
@@ -48,7 +51,7 @@ final class Meters {
   private final Queue<Meter> all = new ConcurrentLinkedQueue<>();
 
   /**
-   * @param tags of each meter
+   * @param tags the tags of each meter
    */
   Meters(MeterRegistry registry, Tags tags) {
     this.registry = registry;
@@ -84,7 +87,9 @@ final class Meters {
                 .register(registry));
   }
 
-  /** The registry does not keep what is counted: somebody else must. */
+  /**
+   * The registry does not keep the counted object alive: the caller must hold a reference to it.
+   */
   <T> void counter(String name, String description, T counted, ToDoubleFunction<T> count) {
     counter(name, description, Tags.empty(), counted, count);
   }
@@ -99,7 +104,7 @@ final class Meters {
                 .register(registry));
   }
 
-  /* All tags of a new meter. One that the registry has under them is removed. */
+  /* Returns all tags of a new meter, and removes any meter with that name and those tags. */
   private Tags vacant(String name, Tags more) {
     Tags all = tags.and(more);
     Meter unused =
@@ -107,13 +112,13 @@ final class Meters {
     return all;
   }
 
-  /** Forgets one that this has registered. */
+  /** Removes a meter that this object has registered. */
   void remove(Meter meter) {
     unregister(meter);
     all.remove(meter);
   }
 
-  /* Another one may have taken its place since. */
+  /* Another meter may have replaced this meter since. */
   private void unregister(Meter meter) {
     Meter.Id id = meter.getId();
     if (registry.find(id.getName()).tags(id.getTags()).meters().stream()
@@ -127,7 +132,7 @@ final class Meters {
     return meter;
   }
 
-  /** Removes them all. */
+  /** Removes all meters. */
   void remove() {
     all.forEach(this::unregister);
     all.clear();

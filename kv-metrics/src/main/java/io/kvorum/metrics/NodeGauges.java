@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Registers what a replica can be asked for at any time. */
+/** Registers the meters whose values can be read from a replica at any time. */
 final class NodeGauges {
 
   private static final String BYTES = "bytes";
@@ -56,7 +56,7 @@ final class NodeGauges {
     ready(meters, readings.answer(Measured::ready));
   }
 
-  /** Those that a client has, too. */
+  /** Registers the meters that a client has, too. */
   static void bindTo(Meters meters, KvorumClient client) {
     ready(meters, () -> client.ready().isYes() ? 1 : 0);
     counts(meters, client, KvorumClient::transactions, KvorumClient::lostLeases);

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statistics of a replica for many gauges: read once for all that a registry asks for at the
- * same time. Thread-safe.
+ * The statistics of a replica for many gauges: read once for all gauges that a registry asks for at
+ * the same time. Thread-safe.
  */
 final class Readings {
 
@@ -39,7 +39,7 @@ final class Readings {
     return Tags.of("replica", newest().replica(), "group", newest().cluster());
   }
 
-  /** The newest there are: after the replica was closed, its last ones. */
+  /** The newest statistics; after the replica was closed, its last statistics. */
   synchronized NodeStatistics newest() {
     if (!closed && System.nanoTime() - readAt > FRESH_NANOS) {
       try {
@@ -53,7 +53,7 @@ final class Readings {
     return newest;
   }
 
-  /** By reason, as new as {@link #newest}. */
+  /** The lost leases by reason, as recent as {@link #newest}. */
   synchronized Map<String, Long> lostLeases() {
     NodeStatistics unused = newest();
     return lostLeases;
@@ -71,7 +71,7 @@ final class Readings {
     return closed;
   }
 
-  /** In seconds; NaN if the replica takes no backups. */
+  /** The age of the backup in seconds; NaN if the replica takes no backups. */
   Supplier<Number> backupAge() {
     return number(any -> replica.backupAge().map(age -> age.toMillis() / 1e3).orElse(Double.NaN));
   }
@@ -86,7 +86,7 @@ final class Readings {
     return replica.steps();
   }
 
-  /** 1 for yes. */
+  /** A health check as a number: 1 for yes. */
   Supplier<Number> answer(Function<Measured, HealthAnswer> question) {
     return () -> question.apply(replica).isYes() ? 1 : 0;
   }
