@@ -9,11 +9,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session as one read has found it.
+ * An HTTP session as one read has found it.
  *
  * @param key stays the same when the id changes; null in format 1
- * @param hasExpired whether its time is over, though the store still has it
- * @param attributes reads the bytes of an attribute; null if they are gone
+ * @param hasExpired whether the session has expired, although it is still in the store
+ * @param attributes reads the bytes of an attribute; null if the bytes are gone
  */
 record FoundSession(
     @Nullable UUID key,

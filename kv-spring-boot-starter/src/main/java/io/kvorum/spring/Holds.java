@@ -28,15 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The local table of a lock adapter. Threads queue here for a key, and only the first one asks the
- * store. Thread-safe.
+ * The local table of a lock adapter. Threads queue here for a key, and only the first thread calls
+ * the store. Thread-safe.
  *
  * <ol>
  *   <li>A key has at most one hold, and so this process has at most one claim for it in the store.
  *   <li>The thread that has waited longest gets the next hold.
- *   <li>A hold ends after its release has succeeded, however often that must be repeated.
- *   <li>The table has nothing of a key without a hold.
- *   <li>A closed table grants nothing. Its holds go on.
+ *   <li>A hold ends after its release has succeeded, however often the release must be repeated.
+ *   <li>The table has no entry for a key without a hold.
+ *   <li>A closed table grants nothing. Its existing holds continue.
  * </ol>
  *
  * @param <C> the claim in the store that a hold stands for
@@ -52,13 +52,13 @@ final class Holds<C> {
   private final ReplicatedKv kv;
   private final Lease lease;
   private final ScheduledThreadPoolExecutor timer;
-  private final ExecutorService calls; // these wait for the store
+  private final ExecutorService calls; // these threads wait for the store
 
   // Guarded by this.
   private final Map<String, Hold> holds = new HashMap<>();
   private boolean isClosed;
 
-  /** The table closes the lease, once it is closed itself and has no granted hold. */
+  /** The table closes the lease, once the table is closed and has no granted hold. */
   Holds(ReplicatedKv kv, Lease lease) {
     this.kv = kv;
     this.lease = lease;
@@ -69,7 +69,7 @@ final class Holds<C> {
     this.calls = Executors.newCachedThreadPool(Daemons.named("kvorum-holds-call"));
   }
 
-  /** A hold of the key; null if it has one. */
+  /** Creates a hold of the key; returns null if the key already has a hold. */
   synchronized @Nullable Hold tryEnter(String key) {
     refuseIfClosed();
     if (holds.containsKey(key)) {
@@ -80,7 +80,7 @@ final class Holds<C> {
     return hold;
   }
 
-  /** Waits for a hold of the key, whatever interrupts come. */
+  /** Waits for a hold of the key, ignoring interrupts. */
   Hold enter(String key) {
     try {
       return queue(key).join();
@@ -123,7 +123,7 @@ final class Holds<C> {
         current.waiters.remove(turn);
       }
     }
-    var unused = turn.thenAccept(Hold::leave); // it came at the same moment
+    var unused = turn.thenAccept(Hold::leave); // the hold was handed over at the same time
   }
 
   /** The claim of the key's hold; null unless that hold is granted. */
@@ -156,7 +156,7 @@ final class Holds<C> {
     return new IllegalStateException("the locks are closed");
   }
 
-  /** Ends the waits. Granted holds keep the lease until the last one ends. */
+  /** Ends the waits. Granted holds keep the lease until the last of them ends. */
   void close() {
     synchronized (this) {
       isClosed = true;
@@ -175,13 +175,13 @@ final class Holds<C> {
   }
 
   /**
-   * Runs a write, also in an interrupted thread. If it fails, the call returns, and the write is
-   * repeated in the background while it is needed and the replica runs.
+   * Runs a write, also in an interrupted thread. If the write fails, the call returns, and the
+   * write is repeated in the background while it is needed and the replica runs.
    *
    * @param then runs after the last try
    */
   void persist(String what, Runnable write, BooleanSupplier isNeeded, Runnable then) {
-    boolean wasInterrupted = Thread.interrupted(); // as a job is when its service stops
+    boolean wasInterrupted = Thread.interrupted(); // as a job's thread is when its service stops
     try {
       KvException failure = attempt(write, isNeeded, then);
       if (failure != null) {
@@ -227,7 +227,7 @@ final class Holds<C> {
     private final String key;
 
     // Guarded by the table.
-    private final Set<CompletableFuture<Hold>> waiters; // goes on to the next hold
+    private final Set<CompletableFuture<Hold>> waiters; // passed on to the next hold
     private @Nullable C claim;
     private @Nullable Future<?> alarm;
 
@@ -248,7 +248,7 @@ final class Holds<C> {
       }
     }
 
-    /** Runs a task after a time, unless the hold ends or gets another alarm before. */
+    /** Runs a task after a delay, unless the hold ends or gets another alarm first. */
     void alarm(long nanos, Runnable task) {
       synchronized (Holds.this) {
         cancelAlarm();
@@ -274,8 +274,8 @@ final class Holds<C> {
     }
 
     /**
-     * The same for a claim that was not granted, and in the background: the caller has waited for
-     * the store already. Once the table is closed, the claim ends with the lease.
+     * As {@link #release}, but for a claim that was not granted, and in the background: the caller
+     * has waited for the store already. Once the table is closed, the claim ends with the lease.
      */
     void takeBack(Runnable undo) {
       synchronized (Holds.this) {

@@ -13,20 +13,22 @@ import java.util.Map;
 import java.util.UUID;
 
 /*
- * Implementation notes. A job's lock is not a HeldLock. A lease gives those up whenever it cannot
- * reach the store, and ShedLock cannot stop a job, so each outage would start a second run. An
- * announcement outlasts an outage, and ends only when the group goes on without its process. So a
- * lock counts as long as its process is announced.
+ * Implementation notes. A job's lock is not a HeldLock. A lease gives up its HeldLocks whenever it
+ * cannot reach the store, and ShedLock cannot stop a job, so each outage would start a second run.
+ * An announcement outlasts an outage, and ends only when the group goes on without its process. So
+ * a lock counts as long as its process is announced.
  *
- * The keys of jobs lie among those of locks, which exports leave out: an import could make them
+ * The keys of jobs lie among the keys of locks, which exports leave out: an import could make them
  * permanent. A lease announces nothing there.
  *
- * Each step may be repeated. A repetition also settles an earlier try whose outcome is unknown: it
- * writes the key of the run, or finds it changed, and the earlier transaction has read that key.
+ * Each step may be repeated. A repetition also settles an earlier attempt whose outcome is unknown:
+ * the repetition writes the key of the run, or finds that key changed, and the earlier transaction
+ * has read that key.
  */
 
 /**
- * The locks of scheduled jobs in the store. The log counts all times. Thread-safe.
+ * The locks of scheduled jobs in the store. The clock of the log measures all durations.
+ * Thread-safe.
  *
  * <pre>
  * kvorum.lock/shedlock/run/   name    -> process run   expires after lockAtMostFor
@@ -78,7 +80,7 @@ final class JobLocks {
     return stored != null && stored.id().equals(run.id());
   }
 
-  /** Gives the lock to a run, and replaces both times. */
+  /** Gives the lock to a run, and replaces its lockAtMostFor and lockAtLeastFor. */
   void write(Transaction tx, String name, Run run, Duration most, Duration least) {
     Duration life = most.compareTo(SHORTEST) < 0 ? SHORTEST : most;
     runs.in(tx).put(name, run, life);
@@ -95,7 +97,7 @@ final class JobLocks {
   /**
    * Makes the lock of a run last to its expiry, with or without its process.
    *
-   * @param most its lockAtMostFor
+   * @param most the run's lockAtMostFor
    */
   void detach(Transaction tx, String name, Run run, Duration most) {
     if (run.equals(runs.in(tx).get(name))) {
@@ -106,7 +108,10 @@ final class JobLocks {
     }
   }
 
-  /** False if the run has lost the lock. It may have another holder then, and stays as it is. */
+  /**
+   * False if the run has lost the lock. The lock may then have another holder, and is left
+   * unchanged.
+   */
   boolean release(Transaction tx, String name, Run run) {
     if (!isHeldBy(tx, name, run)) {
       return false;
@@ -117,7 +122,7 @@ final class JobLocks {
     return true;
   }
 
-  /** Takes back a take whose outcome is unknown, or makes sure that it never commits. */
+  /** Undoes an acquisition whose outcome is unknown, or makes sure that it never commits. */
   void undo(String name, Run run) {
     boolean unused =
         kv.transact(
@@ -131,7 +136,7 @@ final class JobLocks {
             });
   }
 
-  /** The names of the first jobs that run. */
+  /** The names of the first {@code limit} running jobs. */
   List<String> running(int limit) {
     return kv.transact(
         tx ->

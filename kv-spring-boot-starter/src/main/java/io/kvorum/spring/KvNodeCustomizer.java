@@ -3,7 +3,10 @@ package io.kvorum.spring;
 
 import io.kvorum.raft.KvNode;
 
-/** A bean of this type changes the replica before it starts, after the properties were applied. */
+/**
+ * A bean of this type changes the settings of the node before the node starts, after the properties
+ * were applied.
+ */
 @FunctionalInterface
 public interface KvNodeCustomizer {
 

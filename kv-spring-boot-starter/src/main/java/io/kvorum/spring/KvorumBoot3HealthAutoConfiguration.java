@@ -74,7 +74,7 @@ final class KvorumBoot3HealthAutoConfiguration {
           () -> ask(nodes, KvNode::ready, () -> clients.getObject().ready()), "OUT_OF_SERVICE");
     }
 
-    /* Not before the first question: a training run starts no replica. */
+    /* The node is looked up only at a health check, because a training run starts no node. */
     private static HealthAnswer ask(
         ObjectProvider<KvNode> nodes,
         Function<KvNode, HealthAnswer> question,
@@ -105,7 +105,7 @@ final class KvorumBoot3HealthAutoConfiguration {
         type(INDICATOR));
   }
 
-  /* With all interfaces of the original: Spring Security asks it for the health paths. */
+  /* The proxy has all interfaces of the original: Spring Security asks it for the health paths. */
   private static Object groups(Object original, ProbeMembers members) {
     return proxy(
         (method, arguments) -> {

@@ -25,7 +25,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 
-/** Shows the cluster and its locks in Actuator. It answers during an outage, too. */
+/** Shows the cluster and its locks in Actuator. The endpoint responds during an outage, too. */
 @Endpoint(id = "kvorum")
 final class KvorumEndpoint {
 

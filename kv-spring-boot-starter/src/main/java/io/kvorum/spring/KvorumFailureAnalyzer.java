@@ -11,8 +11,11 @@ import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 
-/** Says in a few lines, not in a hundred, why the replica or client of a service does not start. */
-@Order(Ordered.HIGHEST_PRECEDENCE) // before the one for all failures of binding
+/**
+ * Explains in a few lines, instead of a stack trace, why the node or client of a service does not
+ * start.
+ */
+@Order(Ordered.HIGHEST_PRECEDENCE) // before the analyzer for all binding failures
 final class KvorumFailureAnalyzer implements FailureAnalyzer {
 
   private static final Map<String, String> BEANS =
@@ -28,7 +31,7 @@ final class KvorumFailureAnalyzer implements FailureAnalyzer {
       String message = "The Kvorum " + what + " cannot start: " + t.getMessage();
       if (what != null && t instanceof InvalidArgumentException) {
         return new FailureAnalysis(message, "Change the properties kvorum.* of this service.", t);
-      } else if (what != null && t instanceof KvException) { // these say what to do
+      } else if (what != null && t instanceof KvException) { // their messages say what to do
         return new FailureAnalysis(message, null, t);
       }
     }

@@ -21,9 +21,9 @@ import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 
 /**
- * Tells Spring Boot's health endpoint whether the replica is live and ready. Both are in the group
- * of the probe that asks for it, so Kubernetes restarts a replica that has failed, and sends no
- * requests to one that has not caught up.
+ * Tells Spring Boot's health endpoint whether the node is live and ready. Each indicator is in the
+ * health group of the matching probe, so Kubernetes restarts an instance whose node has failed, and
+ * sends no requests to an instance whose node has not caught up.
  */
 @AutoConfiguration(
     after = KvorumAutoConfiguration.class,
@@ -42,7 +42,7 @@ public class KvorumHealthAutoConfiguration {
     return () -> health(node.getObject().live(), Status.DOWN);
   }
 
-  /** Whether requests can be sent to this replica, see {@link KvNode#ready}. */
+  /** Whether requests can be sent to this node, see {@link KvNode#ready}. */
   @Bean(ProbeMembers.READY)
   @ConditionalOnBean(KvNode.class)
   public HealthIndicator kvorumReady(ObjectProvider<KvNode> node) {
@@ -67,9 +67,12 @@ public class KvorumHealthAutoConfiguration {
         .build();
   }
 
-  /** Puts the two into the groups of the probes, unless the service says what is in them. */
+  /**
+   * Adds both indicators to the health groups of the probes, unless the service configures the
+   * members of those groups itself.
+   */
   @Bean
-  @Order(Ordered.LOWEST_PRECEDENCE) // after the groups of the probes are there
+  @Order(Ordered.LOWEST_PRECEDENCE) // after the groups of the probes exist
   public static HealthEndpointGroupsPostProcessor kvorumProbes(Environment environment) {
     return groups -> new ProbeGroups(groups, new ProbeMembers(environment));
   }

@@ -48,7 +48,7 @@ final class KvorumLockAutoConfiguration {
   @ConditionalOnClass(LockRegistry.class)
   static class Integration {
 
-    /** Takes the properties so that they are bound before the binding is asked. */
+    /** Takes the properties so that they are bound before the binding's values are read. */
     @Bean
     @ConditionalOnMissingBean(LockRegistry.class)
     KvorumLockRegistry kvorumLockRegistry(
@@ -62,7 +62,10 @@ final class KvorumLockAutoConfiguration {
   @ConditionalOnClass(LockProvider.class)
   static class ShedLock {
 
-    /** Its lease lives longer than that of the registry: a job is not told of a loss. */
+    /**
+     * The provider's lease lives longer than the registry's lease, because a job is not notified
+     * when its lock is lost.
+     */
     @Bean
     @ConditionalOnMissingBean(LockProvider.class)
     KvorumLockProvider kvorumLockProvider(
@@ -83,8 +86,8 @@ final class KvorumLockAutoConfiguration {
 
     /**
      * Offers the provider to a LockProvider bean of the service that wraps it, and to no other
-     * bean. It cannot be a bean itself then: ShedLock refuses two providers, even if one is
-     * primary.
+     * bean. The provider then cannot be a bean itself: ShedLock refuses two providers, even if one
+     * is primary.
      */
     @Bean
     static BeanFactoryPostProcessor kvorumLockProviderToWrap() {

@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * ShedLock's locks in a store. A lock ends with its job, after {@code lockAtMostFor}, or when its
- * process has been silent for the time to live, but never before {@code lockAtLeastFor}. The log
- * counts these times. Thread-safe.
+ * process has been silent for the time to live, but never before {@code lockAtLeastFor}. The clock
+ * of the log measures these durations. Thread-safe.
  *
  * <p>An unlock that does not reach the store returns, and is repeated in the background.
  */
@@ -39,10 +39,10 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
   private final Holds<Job> holds;
 
   /**
-   * Locks in this store. Close the provider before the store.
+   * Creates a provider of locks in this store. Close the provider before the store.
    *
    * @param timeToLive how long a dead process keeps its locks, see {@link Lease#open}. A job is not
-   *     told of a loss, so choose more than the longest pause of a process
+   *     notified when its lock is lost, so choose more than the longest pause of a process
    */
   public KvorumLockProvider(ReplicatedKv kv, Duration timeToLive) {
     this.lease = Lease.open(kv, timeToLive);
@@ -52,8 +52,8 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
   }
 
   /**
-   * Takes the lock of a job if it is free. If this throws, the lock is not taken, or is given back
-   * as soon as the store answers.
+   * Takes the lock of a job if it is free. If this call throws, the lock is not taken, or is
+   * released as soon as the store responds.
    *
    * @throws IllegalStateException if the provider is closed
    */
@@ -61,8 +61,8 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
   public Optional<SimpleLock> lock(LockConfiguration times) {
     String name = times.getName();
     holds.refuseIfClosed();
-    // After a pause the lease may not have announced again yet. And the entry brings the log's time
-    // up to date, so that a transaction sees no lock whose time is over.
+    // After a pause the lease may not have announced the process again yet. The log entry also
+    // brings the log's time up to date, so that a transaction sees no expired lock.
     locks.announce(lease, process);
     Job earlier = holds.claim(name);
     if (earlier != null && !kv.transact(tx -> locks.isHeldBy(tx, name, earlier.run))) {
@@ -73,8 +73,8 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
   }
 
   /**
-   * Refuses further jobs. Those that run keep their locks until they end or {@code lockAtMostFor}
-   * is over, even if the store closes or the process ends before.
+   * Refuses further jobs. Running jobs keep their locks until they end or {@code lockAtMostFor} is
+   * over, even if the store closes or the process ends first.
    */
   @Override
   public void close() {
@@ -104,7 +104,7 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
     private final Holds<Job>.Hold hold;
     private final Run run = new Run(process, UUID.randomUUID());
 
-    /** The longest lockAtMostFor that the store may have got. */
+    /** The longest lockAtMostFor that the store may have received. */
     private volatile Duration longest = Duration.ZERO;
 
     /** Whether a write has ended with an unknown outcome. */
@@ -135,7 +135,7 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
       }
     }
 
-    /* The other instances may have skipped the job for a take in doubt, so it is tried again. */
+    /* Other instances may have skipped the job for an acquisition in doubt, so it is retried. */
     private boolean write(LockConfiguration times, Predicate<Transaction> may) {
       Duration most = times.getLockAtMostFor();
       longest = most.compareTo(longest) > 0 ? most : longest;
@@ -178,7 +178,7 @@ public final class KvorumLockProvider implements ExtensibleLockProvider, AutoClo
 
       @Override
       protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
-        hold.alarm(Long.MAX_VALUE, hold::leave); // the write sets it anew
+        hold.alarm(Long.MAX_VALUE, hold::leave); // the write sets a new alarm
         if (hold.isCurrent() && write(longer, tx -> locks.isHeldBy(tx, name, run))) {
           return Optional.of(new Held(longer));
         }

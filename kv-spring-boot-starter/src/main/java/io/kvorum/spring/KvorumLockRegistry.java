@@ -24,9 +24,9 @@ import org.springframework.integration.support.locks.RenewableLockRegistry;
 import org.springframework.util.ClassUtils;
 
 /**
- * Spring Integration's locks on a {@link Lease}. A lock belongs to a thread and is reentrant. It is
- * the lease's lock of the same name. On Spring Integration 7 it is a {@code DistributedLock}.
- * Thread-safe.
+ * Spring Integration's locks on a {@link Lease}. A lock belongs to a thread and is reentrant. Each
+ * lock is the lease's lock of the same name. On Spring Integration 7 each lock is a {@code
+ * DistributedLock}. Thread-safe.
  *
  * <p>A lock without a time to live of its own lasts until it is unlocked, or its thread or process
  * has ended. If a lock was lost or has expired, {@code unlock} throws {@link
@@ -39,7 +39,7 @@ public final class KvorumLockRegistry
   private static final Duration LONGEST_WAIT = Duration.ofDays(366);
   private static final int MOST_REMEMBERED = 10_000;
 
-  /** In the place of a time to live. */
+  /** Stands for "no time to live". */
   private static final long UNTIMED = 0;
 
   private static final boolean HAS_DISTRIBUTED_LOCK =
@@ -52,13 +52,16 @@ public final class KvorumLockRegistry
   private final long leaseNanos;
   private final Holds<Ownership> holds;
 
-  /** The entries that threads have yet to unlock, of the locks that ended last. Its own guard. */
+  /**
+   * For the locks that ended most recently: how many unlock calls each thread still owes. Guarded
+   * by itself.
+   */
   private final Map<Owner, Integer> ended = new LinkedHashMap<>();
 
   private record Owner(String name, long thread) {}
 
   /**
-   * Locks in this store. Close the registry before the store.
+   * Creates a registry of locks in this store. Close the registry before the store.
    *
    * @param timeToLive how long a dead process or thread keeps its locks, see {@link Lease#open}
    */
@@ -71,7 +74,7 @@ public final class KvorumLockRegistry
   /**
    * The lock of a name. The locks of one name are equal.
    *
-   * @throws InvalidArgumentException if the key is no String
+   * @throws InvalidArgumentException if the key is not a String
    */
   @Override
   public Lock obtain(Object lockKey) {
@@ -85,10 +88,10 @@ public final class KvorumLockRegistry
   }
 
   /**
-   * Sets the time to live of a lock anew. A lock that was taken without one stays so.
+   * Resets the time to live of a lock. A lock that was taken without a time to live still has none.
    *
-   * @throws IllegalMonitorStateException if this thread has not locked it
-   * @throws IllegalStateException if it was lost, or has expired
+   * @throws IllegalMonitorStateException if this thread has not taken the lock
+   * @throws IllegalStateException if the lock was lost, or has expired
    */
   @Override
   public void renewLock(Object lockKey, Duration timeToLive) {
@@ -112,8 +115,8 @@ public final class KvorumLockRegistry
   public void expireUnusedOlderThan(long age) {}
 
   /**
-   * Ends the waits for locks, and refuses further ones with IllegalStateException. A lock that is
-   * held stays so until it is unlocked, or its store closes.
+   * Ends the waits for locks, and refuses further attempts with IllegalStateException. A held lock
+   * stays held until it is unlocked, or its store closes.
    */
   @Override
   public void close() {
@@ -121,7 +124,7 @@ public final class KvorumLockRegistry
     holds.claims().forEach(Ownership::endWhenLost);
   }
 
-  /** The threads that hold a lock or wait for one. */
+  /** The number of threads that hold a lock or wait for one. */
   int size() {
     return holds.size();
   }
@@ -167,7 +170,8 @@ public final class KvorumLockRegistry
 
   /**
    * A thread's lock, from its first entry to its end. A lock that the lease has lost keeps its hold
-   * until the thread is told, so that no other thread of this process enters beside it.
+   * until the thread has learned of the loss, so that no other thread of this process enters at the
+   * same time.
    */
   private final class Ownership {
     private final Thread thread = Thread.currentThread();
@@ -196,8 +200,9 @@ public final class KvorumLockRegistry
     }
 
     /*
-     * A lost lock is not taken anew here: another process may have held it meanwhile, and the
-     * leader election learns of a loss only by this answer. It does not unlock after that.
+     * A lost lock is not acquired again here: another process may have held it meanwhile, and the
+     * leader election learns of a loss only by this result. The election does not unlock after
+     * that.
      */
     Reentry reenter(long timeToLive) {
       synchronized (this) {
@@ -222,13 +227,13 @@ public final class KvorumLockRegistry
       return true;
     }
 
-    /** False if it had ended before. */
+    /** Returns false if the ownership had already ended. */
     boolean unlock() {
       synchronized (this) {
         if (hasEnded) {
           return false;
         } else if (--entries > 0) {
-          if (entries < firstUntimed) { // that entry has set the registry's time
+          if (entries < firstUntimed) { // that entry had set the registry's time to live
             firstUntimed = 0;
             long now = System.nanoTime();
             deadline = now + Math.max(deadline - now, leaseNanos);
@@ -366,7 +371,7 @@ public final class KvorumLockRegistry
       }
     }
 
-    /* The lease settles a claim that fails, so that nothing of it stays in the store. */
+    /* The lease settles a claim that fails, so that no key of the claim stays in the store. */
     private boolean claim(
         Holds<Ownership>.@Nullable Hold hold, long timeToLive, Supplier<HeldLock> store) {
       if (hold == null) {
@@ -437,7 +442,7 @@ public final class KvorumLockRegistry
     }
   }
 
-  /** The lock of Spring Integration 7. Each entry sets the time to live anew. */
+  /** The lock of Spring Integration 7. Each acquisition resets the time to live. */
   private final class TimedLock extends ThreadLock implements DistributedLock {
 
     TimedLock(String name) {

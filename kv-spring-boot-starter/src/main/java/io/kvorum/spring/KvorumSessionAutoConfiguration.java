@@ -65,7 +65,7 @@ final class KvorumSessionAutoConfiguration {
     return new SessionEventRelay(context);
   }
 
-  /** Takes the properties so that they are bound before the binding is asked. */
+  /** Takes the properties so that they are bound before the binding's values are read. */
   @Bean
   KvorumSessionRepository sessionRepository(
       ReplicatedKv kv,
@@ -114,7 +114,9 @@ final class KvorumSessionAutoConfiguration {
         .orElse(MapSession.DEFAULT_MAX_INACTIVE_INTERVAL);
   }
 
-  /** The property decides. Without it, a service with another store for sessions keeps that one. */
+  /**
+   * The property decides. If it is not set, a service with another session store keeps that store.
+   */
   static final class IsChosen implements Condition {
 
     @Override

@@ -56,9 +56,9 @@ import org.springframework.session.events.SessionExpiredEvent;
 import org.springframework.util.ClassUtils;
 
 /**
- * Spring Session's repository on a store. A save is one transaction. It writes what the request has
- * changed, and keeps the changes of concurrent requests. An attribute is read when it is asked for;
- * one that cannot be deserialized is null, and stays in the store.
+ * Spring Session's repository on a store. A save is one transaction. A save writes only the changes
+ * of its own request, and keeps the changes of concurrent requests. An attribute is read on first
+ * access; an attribute that cannot be deserialized is null, and stays in the store.
  *
  * <p>The setters are those of Spring Session's JDBC repository. Call them before the first session
  * is used; after that the repository is thread-safe. A background thread removes expired sessions
@@ -96,9 +96,12 @@ public final class KvorumSessionRepository
   private volatile ConversionService javaSerialization;
   private volatile @Nullable ConversionService conversion;
   private volatile @Nullable Integer format;
-  private volatile boolean hasCleanUpFailed; // is logged once
+  private volatile boolean hasCleanUpFailed; // a failure is logged once
 
-  /** Sessions in this store, below {@code kvorum.session/}. It need not have a leader yet. */
+  /**
+   * Creates a repository of HTTP sessions in this store, below {@code kvorum.session/}. The store
+   * need not have a leader yet.
+   */
   public KvorumSessionRepository(ReplicatedKv kv) {
     this.kv = given(kv, "kv");
     this.index = new SessionIndex(kv);
@@ -111,7 +114,10 @@ public final class KvorumSessionRepository
             this::cleanUp, CLEAN_UP_SECONDS, CLEAN_UP_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** The timeout of new sessions; 30 minutes by default. With a negative one they never expire. */
+  /**
+   * The timeout of new sessions; 30 minutes by default. With a negative timeout, sessions never
+   * expire.
+   */
   public void setDefaultMaxInactiveInterval(Duration interval) {
     timeout = given(interval, "interval");
   }
@@ -126,7 +132,7 @@ public final class KvorumSessionRepository
     users = given(resolver, "resolver");
   }
 
-  /** Which attributes a save compares with the store; by default those that were set. */
+  /** Which attributes a save compares with the store; by default the attributes that were set. */
   public void setSaveMode(SaveMode mode) {
     saveMode = given(mode, "mode");
   }
@@ -137,7 +143,7 @@ public final class KvorumSessionRepository
   }
 
   /**
-   * Converts attributes from {@code Object} to {@code byte[]} and back, in the place of Java
+   * Converts attributes from {@code Object} to {@code byte[]} and back, instead of Java
    * serialization. Sessions in the format of version 0.3 keep Java serialization.
    */
   public void setConversionService(ConversionService service) {
@@ -151,8 +157,8 @@ public final class KvorumSessionRepository
   }
 
   /**
-   * Gets the created, deleted and expired events of all instances, in a thread of the repository
-   * and in the order of their commits.
+   * Sets the publisher that receives the created, deleted and expired events of all instances, in a
+   * thread of the repository and in the order of their commits.
    */
   public void setApplicationEventPublisher(ApplicationEventPublisher publisher) {
     given(publisher, "publisher");
@@ -178,8 +184,8 @@ public final class KvorumSessionRepository
 
   /**
    * Saves a session that a repository of this class has created or found. A session that was
-   * deleted meanwhile, by a logout for example, stays gone. One that has expired since it was found
-   * lives on, unless that is more than ten minutes ago.
+   * deleted meanwhile, by a logout for example, stays gone. A session that has expired since it was
+   * found is revived, unless it expired more than ten minutes ago.
    */
   @Override
   public void save(Session session) {
@@ -249,7 +255,7 @@ public final class KvorumSessionRepository
 
   /**
    * The valid sessions of a user, by id; none for another index. The user's expired sessions are
-   * removed, so that no running request brings back one that the caller could not end.
+   * removed, so that no running request brings back a session that the caller could not end.
    */
   @Override
   public Map<String, Session> findByIndexNameAndIndexValue(
@@ -296,7 +302,7 @@ public final class KvorumSessionRepository
     }
   }
 
-  /** A round that fails leaves its work in the queue, for the next one. */
+  /** A round that fails leaves its work in the queue, for the next round. */
   void cleanUp() {
     try {
       split.cleanUp(now());
@@ -343,7 +349,10 @@ public final class KvorumSessionRepository
     return found == null ? whole.find(id, timestamp) : found;
   }
 
-  /* The time is checked again: a key expires up to a second late, and an import may drop that. */
+  /*
+   * The time is checked again: a key expires up to a second late, and an import may drop the
+   * expiry.
+   */
   private @Nullable Session valid(@Nullable FoundSession found) {
     Session session = found == null || found.hasExpired() ? null : session(found);
     return session == null || session.isExpired() ? null : session;
@@ -366,7 +375,7 @@ public final class KvorumSessionRepository
     }
   }
 
-  /* The event of an end shows the session as it was just before. */
+  /* A deleted or expired event shows the session as it was just before its end. */
   private AbstractSessionEvent event(Kind kind, String id, long commitTs) {
     FoundSession found;
     try {

@@ -6,7 +6,7 @@ import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Closes the replica or client after all beans. A scheduler that awaits its jobs does not depend on
+ * Closes the node or client after all beans. A scheduler that awaits its jobs does not depend on
  * the store, so Spring might close the store first. Spring destroys beans in the reverse order of
  * their creation, and creates a post-processor of the factory before all others.
  */

@@ -6,7 +6,7 @@ import io.kvorum.raft.KvorumClient;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 
-/** Matches a service that has a replica or a client. */
+/** Matches a service that has a node or a client. */
 final class OnNodeOrClient extends AnyNestedCondition {
 
   OnNodeOrClient() {

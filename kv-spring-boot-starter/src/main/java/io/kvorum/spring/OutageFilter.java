@@ -21,15 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers a request that the store cannot serve with 503 and Retry-After. It writes the answer
- * itself, because an error page would ask for the session again.
+ * Answers a request that the store cannot serve with 503 and Retry-After. The filter writes the
+ * response itself, because an error page would ask for the session again.
  */
 final class OutageFilter implements Filter {
 
   private static final Logger LOG = LoggerFactory.getLogger(OutageFilter.class);
   private static final String ATTRIBUTE = RequestOutage.class.getName();
 
-  /** Headers that describe the answer that has failed. Cookies and the like stay. */
+  /** Headers that describe the failed response. Cookies and the like stay. */
   private static final Pattern OF_THE_ANSWER =
       Pattern.compile(
           "content-(?!security).*|location|etag|last-modified|expires|cache-control",
@@ -60,7 +60,10 @@ final class OutageFilter implements Filter {
     }
   }
 
-  /** Stands behind the session filter, so that its save does not wait for a second timeout. */
+  /**
+   * Runs after the session filter, so that the save of the session does not wait for a second
+   * timeout.
+   */
   static void note(ServletRequest request, ServletResponse response, FilterChain chain)
       throws IOException, ServletException {
     try {

@@ -14,7 +14,7 @@ import org.springframework.boot.health.actuate.endpoint.HealthEndpointGroups;
 import org.springframework.boot.health.actuate.endpoint.HttpCodeStatusMapper;
 import org.springframework.boot.health.actuate.endpoint.StatusAggregator;
 
-/** The health groups of a service, with one answer of the replica more in each probe's group. */
+/** The health groups of a service, with one indicator of the node added to each probe's group. */
 final class ProbeGroups implements HealthEndpointGroups, AdditionalPathsMapper {
 
   private final HealthEndpointGroups groups;
@@ -42,7 +42,10 @@ final class ProbeGroups implements HealthEndpointGroups, AdditionalPathsMapper {
     return group == null || member == null ? group : new Probe(group, member);
   }
 
-  /** Spring Boot, and with it Spring Security, takes the bean of the groups for this type, too. */
+  /**
+   * Spring Boot, and with it Spring Security, also uses the bean of the groups as an {@code
+   * AdditionalPathsMapper}.
+   */
   @Override
   public @Nullable List<String> getAdditionalPaths(EndpointId id, WebServerNamespace namespace) {
     return groups instanceof AdditionalPathsMapper paths
@@ -50,7 +53,7 @@ final class ProbeGroups implements HealthEndpointGroups, AdditionalPathsMapper {
         : null;
   }
 
-  /** A group with one member more. */
+  /** A health group with one additional member. */
   private record Probe(HealthEndpointGroup group, String member) implements HealthEndpointGroup {
 
     @Override

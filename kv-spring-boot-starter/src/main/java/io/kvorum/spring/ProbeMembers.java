@@ -9,20 +9,24 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
-/** Says which health entry of the replica goes into the group of which probe. */
+/** Decides which health indicator of the node belongs to the group of each probe. */
 record ProbeMembers(Environment environment) {
 
   static final String LIVE = "kvorumLive";
   static final String READY = "kvorumReady";
 
   /**
-   * A client has no disk that could fail. It has the entry so that one setting fits all instances.
+   * A client has no disk that could fail. A client still has this indicator, so that one setting
+   * fits all instances.
    */
   static final HealthAnswer CLIENT_LIVES = HealthAnswer.yes("the client runs");
 
   private static final Map<String, String> MEMBERS = Map.of("liveness", LIVE, "readiness", READY);
 
-  /** Null if the group is no probe's, or if the service says itself whether the entry is in it. */
+  /**
+   * Null if the group belongs to no probe, or if the service itself configures whether the
+   * indicator is in the group.
+   */
   @Nullable String addedTo(String group) {
     String member = MEMBERS.get(group);
     if (member == null) {

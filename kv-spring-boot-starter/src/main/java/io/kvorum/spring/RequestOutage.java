@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers that the store has failed an HTTP request. Spring asks for the session several times in
- * a request, and each time would wait for a timeout of its own. One thread at a time.
+ * a request, and each lookup would wait for a timeout of its own. One thread at a time.
  */
 final class RequestOutage {
 
@@ -21,7 +21,7 @@ final class RequestOutage {
 
   private volatile @Nullable KvException failure;
 
-  /** The cause that says that the store cannot serve now; null if there is none. */
+  /** The cause that reports an outage of the store; null if there is none. */
   static @Nullable KvException in(Throwable thrown) {
     Throwable cause = thrown;
     for (int depth = 0; cause != null && depth < DEEPEST_CAUSE; depth++) {
@@ -35,7 +35,7 @@ final class RequestOutage {
     return null;
   }
 
-  /** Calls the store, unless it has failed the request of this thread before. */
+  /** Calls the store, unless the store has already failed during this thread's request. */
   static <T extends @Nullable Object> T guard(Supplier<T> call) {
     RequestOutage request = CURRENT.get();
     KvException earlier = request == null ? null : request.failure;
@@ -50,7 +50,7 @@ final class RequestOutage {
     }
   }
 
-  /** Tells the request of this thread of an exception, if that has cost a timeout. */
+  /** Records an exception in this thread's request, if the exception has cost a timeout. */
   static void note(Throwable thrown) {
     RequestOutage request = CURRENT.get();
     KvException cause = in(thrown);
@@ -62,7 +62,7 @@ final class RequestOutage {
     }
   }
 
-  /** Makes this the request of the thread, until the result is run. */
+  /** Binds this object to the current thread, until the returned action is run. */
   Runnable enter() {
     RequestOutage outer = CURRENT.get();
     CURRENT.set(this);

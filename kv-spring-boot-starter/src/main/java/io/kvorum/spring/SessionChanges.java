@@ -10,7 +10,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one save does to a stored session. Other requests may have changed the rest meanwhile.
+ * The changes that one save makes to a stored session. Other requests may have changed the rest
+ * meanwhile.
  *
  * @param key stays the same when the id changes
  * @param storedId the id under which the session was read; null if it is new
@@ -31,12 +32,12 @@ record SessionChanges(
     Map<String, byte[]> written,
     Set<String> removed) {
 
-  /** How long an expired session is kept for a request that began before its end. */
+  /** How long an expired session is kept for a request that began before the expiry. */
   static final Duration GRACE = Duration.ofMinutes(10);
 
   private static final Duration LONGEST = Duration.ofDays(365_000);
 
-  /** A later access of another request stays. */
+  /** A later access by another request is kept. */
   Instant accessAfter(Instant stored) {
     return !stored.equals(storedAccess) && stored.isAfter(accessed) ? stored : accessed;
   }

@@ -5,8 +5,8 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Passes the events of sessions to an application context while that runs. Other instances cause
- * events at any time, and listeners must not be called while they are made or destroyed.
+ * Passes the events of sessions to an application context while the context runs. Other instances
+ * cause events at any time, and listeners must not be called while they are made or destroyed.
  */
 final class SessionEventRelay implements SmartLifecycle {
 
@@ -23,7 +23,7 @@ final class SessionEventRelay implements SmartLifecycle {
     }
   }
 
-  /** It starts before the web server, and stops after it. */
+  /** The relay starts before the web server, and stops after it. */
   @Override
   public int getPhase() {
     return 0;

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells every instance of the beginnings and ends of sessions. The transaction of a change writes
- * an entry, and each instance watches these entries. Thread-safe.
+ * Notifies every instance when a session begins or ends. The transaction of a change writes an
+ * entry, and each instance watches these entries. Thread-safe.
  *
  * <pre>
  * kvorum.session/event/ random UUID -> kind (c, d or e) and id, as one text; expires
@@ -52,7 +52,7 @@ final class SessionEvents implements AutoCloseable {
   /** Is called by one thread, in the order of the commits. */
   interface Listener {
 
-    /** A KvException has the event come again. */
+    /** If this method throws a KvException, the event is delivered again. */
     Runnable prepare(Kind kind, String id, long commitTs);
   }
 
@@ -79,7 +79,7 @@ final class SessionEvents implements AutoCloseable {
     this.entries = kv.map(PREFIX, Codec.uuid(), Codec.utf8());
   }
 
-  /** The expiry of the entry also moves the clock of an idle log to the end of the grace. */
+  /** The expiry of the entry also moves the clock of an idle log to the end of the grace period. */
   void add(Transaction tx, Kind kind, String id) {
     entries.in(tx).put(UUID.randomUUID(), kind.letter + id, SessionChanges.GRACE);
   }
@@ -130,7 +130,7 @@ final class SessionEvents implements AutoCloseable {
     for (Runnable event : events) {
       try {
         event.run();
-      } catch (RuntimeException | Error e) { // it must not end the events of other sessions
+      } catch (RuntimeException | Error e) { // must not stop the events of other sessions
         LOG.error("A listener of sessions has failed", e);
       }
     }
@@ -158,7 +158,7 @@ final class SessionEvents implements AutoCloseable {
   }
 
   private final class Watch implements Flow.Subscriber<CommitEvent> {
-    private boolean hasEnded; // of the thread of the events
+    private boolean hasEnded; // used by the event thread only
 
     @Override
     public void onSubscribe(Flow.Subscription given) {

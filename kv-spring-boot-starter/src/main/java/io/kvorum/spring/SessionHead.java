@@ -16,7 +16,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a session of format 2 that seldom changes. Numbers and fields are those of {@link
+ * The rarely changing fields of a session of format 2. Numbers and fields are encoded as in {@link
  * SessionState}.
  *
  * <pre>
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key stays the same when the id changes
  * @param timeout how long the session lives after an access; negative: for ever
- * @param names of the attributes
- * @param due the timestamp at which the clean-up looks at the session; 0: never
+ * @param names the names of the attributes
+ * @param due the timestamp at which the clean-up checks the session; 0: never
  * @param hasExpired whether the expiry was published
  */
 record SessionHead(

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * [shared (8 bytes, milliseconds)]
  * </pre>
  *
- * @param timeout how long it lives after an access; negative: for ever
+ * @param timeout how long the session lives after an access; negative: for ever
  * @param attributes in the form of Java serialization
  * @param shared when there was last a sign of version 0.3; null if that version wrote the record
  */

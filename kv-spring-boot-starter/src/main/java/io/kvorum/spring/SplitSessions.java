@@ -24,9 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. A new time to live writes a value again, so only the access has one. The
- * other keys are removed by the clean-up, which every instance runs. An access does not move the
- * entry in the queue: the clean-up does, when it finds the session alive.
+ * Implementation notes. A new time to live writes a value again, so only the key of the last access
+ * has a time to live. The other keys are removed by the clean-up, which every instance runs. An
+ * access does not move the entry in the queue: the clean-up moves the entry when it finds the
+ * session alive.
  */
 
 /**
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <ol>
- *   <li>A session is valid while it has an access.
+ *   <li>A session is valid while its access key exists.
  *   <li>A session with a timeout has one entry in the queue.
  *   <li>A save never brings back a session without a head.
  * </ol>
@@ -80,7 +81,7 @@ final class SplitSessions {
     this.queue = kv.map("kvorum.session/due/", Codec.ofRecord(Due.class), Codec.bytes());
   }
 
-  /** The session at a timestamp, an expired one too. */
+  /** The session at a timestamp, even if it has expired. */
   @Nullable FoundSession find(String id, long timestamp) {
     ReadOptions then = ReadOptions.at(timestamp);
     List<KeyValue> found = kv.getAll(List.of(key(HEADS, id), key(ACCESSES, id)), then);
@@ -191,7 +192,7 @@ final class SplitSessions {
     }
   }
 
-  /* Writes a head, and the entries that lead to it. */
+  /* Writes a head, and the entries that point to the head. */
   private void replace(Transaction tx, @Nullable SessionHead before, SessionHead after) {
     if (after.equals(before)) {
       return;
@@ -224,7 +225,7 @@ final class SplitSessions {
   /**
    * Removes all keys of a session.
    *
-   * @param why is published, unless the expiry was
+   * @param why the event to publish, unless the expiry was already published
    */
   void delete(Transaction tx, String id, Kind why) {
     SessionHead head = heads.in(tx).get(id);
@@ -242,7 +243,7 @@ final class SplitSessions {
     }
   }
 
-  /** Whether a session is valid. An expired one is removed. */
+  /** Whether a session is valid. An expired session is removed. */
   boolean survives(Transaction tx, String id) {
     SessionHead head = heads.in(tx).get(id);
     Long accessed = accesses.in(tx).get(id);
@@ -255,7 +256,10 @@ final class SplitSessions {
     return false;
   }
 
-  /** Publishes the expiries that are due at a timestamp, and removes sessions after their grace. */
+  /**
+   * Publishes the expiries that are due at a timestamp, and removes sessions after their grace
+   * period.
+   */
   void cleanUp(long now) throws InterruptedException, ExecutionException {
     Due end = new Due(now + 1, new UUID(0, 0));
     List<Due> due;
@@ -296,7 +300,7 @@ final class SplitSessions {
   private long expiry(Transaction tx, SessionHead head) {
     Long accessed = accesses.in(tx).get(head.id());
     long expiry = tx.expireAt(key(ACCESSES, head.id()));
-    return accessed == null || expiry != 0 // else an import has dropped it
+    return accessed == null || expiry != 0 // else an import has dropped the expiry
         ? expiry
         : after(tx, SessionChanges.rest(Instant.ofEpochMilli(accessed), head.timeout()));
   }

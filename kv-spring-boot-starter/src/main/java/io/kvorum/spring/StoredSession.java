@@ -16,8 +16,8 @@ import org.springframework.session.SaveMode;
 import org.springframework.session.Session;
 
 /**
- * One request's copy of an HTTP session. It reads an attribute when that is asked for, and knows
- * what has changed since the session was read or saved. One thread at a time.
+ * One request's copy of an HTTP session. It reads an attribute on first access, and knows what has
+ * changed since the session was read or saved. One thread at a time.
  */
 final class StoredSession implements Session {
 
@@ -27,7 +27,7 @@ final class StoredSession implements Session {
   private final Function<String, @Nullable Object> reader;
   private final Set<String> names;
 
-  /** The attributes that were read or set; null for one that cannot be read. */
+  /** The attributes that were read or set; null for an attribute that cannot be read. */
   private final Map<String, @Nullable Object> values = new HashMap<>();
 
   private final Set<String> changed = new HashSet<>();
@@ -82,7 +82,7 @@ final class StoredSession implements Session {
     return storedId == null;
   }
 
-  /** Whether it has format 1. */
+  /** Whether the session has format 1. */
   boolean isWhole() {
     return isWhole;
   }
@@ -115,7 +115,7 @@ final class StoredSession implements Session {
       Object value = value(name);
       if (value != null) {
         written.put(name, serializer.apply(value));
-      } else if (!names.contains(name)) { // else it cannot be read, and stays as it is
+      } else if (!names.contains(name)) { // else the attribute is unreadable, and stays
         removed.add(name);
       }
     }
@@ -134,7 +134,7 @@ final class StoredSession implements Session {
         removed);
   }
 
-  /* As exactly as the store keeps it. */
+  /* The last access, in the precision that the store keeps. */
   private Instant access() {
     return accessed.truncatedTo(ChronoUnit.MILLIS);
   }

@@ -22,8 +22,8 @@ import org.springframework.util.FileSystemUtils;
 
 /**
  * A run with {@code -Dspring.context.exit=onRefresh}, which makes the beans and ends. It records
- * classes for class data sharing, mostly while an image is built. So it must neither found a
- * directory nor wait for a cluster.
+ * classes for class data sharing, mostly while an image is built. So the run must neither
+ * initialize a data directory nor wait for a cluster.
  */
 @Configuration(proxyBeanMethods = false)
 @Conditional(TrainingRun.IsOn.class)
@@ -33,7 +33,9 @@ final class TrainingRun {
     return "onRefresh".equalsIgnoreCase(SpringProperties.getProperty("spring.context.exit"));
   }
 
-  /** Only for a bean of the service that asks for it: a closed replica of a temporary folder. */
+  /**
+   * A closed node in a temporary folder, created only if a bean of the service asks for the node.
+   */
   @Lazy
   @Bean(name = KvorumAutoConfiguration.NODE, destroyMethod = "")
   @Conditional(KvorumAutoConfiguration.IsReplica.class)

@@ -16,9 +16,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Version 0.3 reads only this format, and does not say that it runs. Its
- * records give it away: it drops the field "shared" whenever it saves. This version passes the time
- * of that evidence on to the sessions that it creates, so any few records tell it.
+ * Implementation notes. Version 0.3 reads only this format, and does not announce its presence. Its
+ * records reveal it: version 0.3 drops the field "shared" whenever it saves. This version passes
+ * the time of that evidence on to the sessions that it creates, so a small sample of records is
+ * enough to find it.
  */
 
 /**
@@ -34,10 +35,12 @@ final class WholeSessions {
   private static final String PREFIX = "kvorum.session/id/";
   private static final int SAMPLE = 16;
 
-  /** For so long after the last sign of version 0.3, new sessions get this format. */
+  /** For this time after the last sign of version 0.3, new sessions get this format. */
   private static final Duration CAUTION = Duration.ofHours(1);
 
-  /** A session that was not used for longer is no such sign. */
+  /**
+   * A session that has been unused for longer than this does not count as a sign of version 0.3.
+   */
   private static final Duration ABANDONED = Duration.ofDays(30);
 
   private final ReplicatedKv kv;
@@ -69,13 +72,16 @@ final class WholeSessions {
     return last.isAfter(now.minus(CAUTION)) ? last : null;
   }
 
-  /** The session at a timestamp, an expired one too. */
+  /** The session at a timestamp, even if it has expired. */
   @Nullable FoundSession find(String id, long timestamp) {
     SessionState state = sessions.get(id, ReadOptions.at(timestamp));
     return state == null ? null : found(id, state);
   }
 
-  /** The same for a request. Version 0.3 gives no grace, so a session near its end gets it here. */
+  /**
+   * As {@link #find}, for a request. Version 0.3 gives no grace period, so a session near its
+   * expiry gets the grace period here.
+   */
   @Nullable FoundSession open(String id, long timestamp) {
     SessionState state = sessions.get(id, ReadOptions.at(timestamp));
     if (state != null && state.shared() == null && !state.timeout().isNegative()) {
@@ -102,7 +108,7 @@ final class WholeSessions {
         state.created(),
         state.accessed(),
         state.timeout(),
-        false, // the times tell
+        false, // the access time and the timeout decide
         state.attributes().keySet(),
         state.attributes()::get);
   }
@@ -154,7 +160,7 @@ final class WholeSessions {
     }
   }
 
-  /** Whether a session is valid. An expired one is removed. */
+  /** Whether a session is valid. An expired session is removed. */
   boolean survives(Transaction tx, String id) {
     SessionState state = sessions.in(tx).get(id);
     if (state != null && !SessionChanges.isOver(state.accessed(), state.timeout())) {
