@@ -12,7 +12,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ports of the loopback interface on which nobody listened a moment ago.
+ * Ports of the loopback interface that were free when they were chosen.
  *
  * <pre>{@code
  * Object[] ports = FreePorts.choose(3).toArray();
@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  * KvNode.Builder n1 = KvNode.builder().dataDir(dir).group(group).peer("n1");
  * }</pre>
  *
- * <p>A replica that is closed comes back to its port, so nobody else may take it meanwhile. The
- * ports lie below those that Linux, macOS and Windows give to outgoing connections. Each process
- * takes them from a block of its own, and says so by listening on the first port of the block until
- * the process ends.
+ * <p>A node that is closed restarts on the same port, so no other process may take the port
+ * meanwhile. The ports lie below the ports that Linux, macOS and Windows give to outgoing
+ * connections. Each process takes its ports from a block of its own, and reserves the block by
+ * listening on the first port of the block until the process ends.
  */
 public final class FreePorts {
 
   private static final int LOWEST = 20_000;
   private static final int BLOCK = 400;
-  private static final int BLOCKS = 31; // the last one ends below 32768
+  private static final int BLOCKS = 31; // the last block ends below 32768
 
   // guarded by the class
   private static @Nullable ServerSocket block;
@@ -38,7 +38,7 @@ public final class FreePorts {
 
   private FreePorts() {}
 
-  /** That many, all different. */
+  /** Returns {@code count} different free ports. */
   public static List<Integer> choose(int count) {
     synchronized (FreePorts.class) {
       return chooseNext(count);
@@ -49,7 +49,7 @@ public final class FreePorts {
     List<ServerSocket> sockets = new ArrayList<>();
     List<Integer> ports = new ArrayList<>();
     try {
-      // All at once, so that they differ.
+      // Hold all ports open at once, so that they differ.
       for (int i = 0; i < count; i++) {
         ServerSocket socket = next();
         sockets.add(socket);
@@ -64,7 +64,7 @@ public final class FreePorts {
     }
   }
 
-  /* In turn, so that a port rests before it is chosen again. */
+  /* Round robin, so that a port stays unused for a while before it is chosen again. */
   private static ServerSocket next() throws IOException {
     ServerSocket own = block == null ? takeBlock() : block;
     block = own;
@@ -75,7 +75,7 @@ public final class FreePorts {
         return socket;
       }
     }
-    return new ServerSocket(0, 1, InetAddress.getLoopbackAddress()); // any that the system gives
+    return new ServerSocket(0, 1, InetAddress.getLoopbackAddress()); // any free port
   }
 
   private static @Nullable ServerSocket takeBlock() throws IOException {
@@ -93,7 +93,7 @@ public final class FreePorts {
     try {
       return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
     } catch (BindException e) {
-      return null; // somebody listens there
+      return null; // the port is in use
     }
   }
 }

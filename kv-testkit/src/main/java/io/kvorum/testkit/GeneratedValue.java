@@ -22,20 +22,23 @@ public record GeneratedValue(long seed, long length) {
 
   private static final int BUFFER_BYTES = 64 * 1024;
 
-  /** What happens while a stream is read. */
+  /** An action that runs while a stream is read. */
   @FunctionalInterface
   public interface Interruption {
 
-    /** Throws what the stream shall fail with; or does something else, and the stream goes on. */
+    /**
+     * Throws the exception that the stream shall fail with. If this method returns, the stream
+     * continues.
+     */
     void run() throws IOException;
   }
 
-  /** All bytes. */
+  /** A stream of all bytes. */
   public InputStream stream() {
     return stream(-1, () -> {});
   }
 
-  /** All bytes; once, before the one at this position, something happens. */
+  /** A stream of all bytes that runs the interruption once, before the byte at this position. */
   public InputStream stream(long position, Interruption interruption) {
     return new Stream(position, interruption);
   }
@@ -43,7 +46,7 @@ public record GeneratedValue(long seed, long length) {
   /**
    * Reads a stream to its end.
    *
-   * @throws AssertionError if it holds other bytes
+   * @throws AssertionError if the stream holds other bytes
    */
   public void check(InputStream found) throws IOException {
     byte[] expected = new byte[BUFFER_BYTES];

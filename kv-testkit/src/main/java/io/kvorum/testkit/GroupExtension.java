@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Carries out {@link KvorumTest}. It uses only what JUnit 5 and 6 have in common. */
+/** Implements {@link KvorumTest}. It uses only the API that JUnit 5 and 6 have in common. */
 final class GroupExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
 
   private static final Namespace NAMESPACE = Namespace.create(GroupExtension.class);
@@ -37,7 +37,7 @@ final class GroupExtension implements ParameterResolver, AfterEachCallback, Afte
     return PARTS.containsKey(parameter.getParameter().getType());
   }
 
-  /* A store also shows what the stores of the enclosing classes have. */
+  /* A JUnit store also shows the values in the stores of the enclosing classes. */
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
     Store store = context.getStore(NAMESPACE);

@@ -10,13 +10,13 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives each JUnit test a {@link ThrowawayGroup} of its own. Put it on a class or a method, and
- * declare parameters of the types {@code ReplicatedKv}, {@code KvNode}, {@link LocalCluster} or
- * {@link TestClock}.
+ * Gives each JUnit test a {@link ThrowawayGroup} of its own. Put the annotation on a class or a
+ * method, and declare parameters of the types {@code ReplicatedKv}, {@code KvNode}, {@link
+ * LocalCluster} or {@link TestClock}.
  *
  * <p>The constructor and the methods before and after a test get the same group as the test. A
- * group that a {@code BeforeAll} method asks for is shared by the tests of its class. A test that
- * asks for nothing starts nothing.
+ * group that a {@code BeforeAll} method asks for is shared by the tests of its class. A test
+ * without such a parameter starts no group.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)

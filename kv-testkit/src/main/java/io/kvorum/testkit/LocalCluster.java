@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group of replicas in this process, for tests: each with a directory of its own under one folder
- * and a free port of the loopback interface. The replicas are named n1, n2, and so on.
+ * A cluster in this process, for tests. Each node has a directory of its own under one folder and a
+ * free port of the loopback interface. The nodes are named n1, n2, and so on.
  *
  * <pre>{@code
  * KvNode follower = cluster.awaitFollower(); // of LocalCluster.start(folder, 3)
@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * byte[] found = restarted.kv().get(key);
  * }</pre>
  *
- * <p>All replicas start at once and are closed at once. The election timeout is shorter than by
- * default (300 to 600 ms), because replicas of one process pause together. Every wait ends after a
+ * <p>All nodes start at once and are closed at once. The election timeout is shorter than by
+ * default (300 to 600 ms), because the nodes of one process pause together. Every wait ends after a
  * minute with an IllegalStateException that names the missing condition; {@link #awaitConverged}
  * throws UnavailableException. Use a cluster from one thread; only {@link #node}, {@link #leader}
  * and {@link #running} are thread-safe.
@@ -55,14 +55,16 @@ public final class LocalCluster implements AutoCloseable {
     this.settings = settings;
   }
 
-  /** Starts that many replicas. Returns when all listen, perhaps before one leads. */
+  /**
+   * Starts that many nodes. Returns when all of them listen, possibly before a leader is elected.
+   */
   public static LocalCluster start(Path folder, int replicas) {
     return start(folder, replicas, builder -> {});
   }
 
   /**
-   * Starts that many replicas, each with these settings on top of its directory, group and election
-   * timeout. They are applied again at every {@link #start(String)}.
+   * Starts that many nodes, each with these settings on top of its directory, group and election
+   * timeout. The settings are applied again at every {@link #start(String)}.
    */
   public static LocalCluster start(Path folder, int replicas, Consumer<KvNode.Builder> settings) {
     if (replicas < 1) {
@@ -75,7 +77,7 @@ public final class LocalCluster implements AutoCloseable {
         cluster.startAll();
         return cluster;
       } catch (AddressInUseException e) {
-        // Somebody else took a port between choosing it and listening on it.
+        // Another process took a port between choosing it and listening on it.
         cluster.close();
         if (attempt == START_ATTEMPTS) {
           throw e;
@@ -88,11 +90,11 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /**
-   * Starts the replicas of an earlier cluster on their old directories. The ports must be those of
+   * Starts the nodes of an earlier cluster on their old directories. The ports must be those of
    * that cluster, because the addresses are in the logs.
    *
    * @param ports the result of {@link #ports} of the earlier cluster
-   * @throws AddressInUseException if one was taken meanwhile; nothing runs then
+   * @throws AddressInUseException if a port was taken meanwhile; no node runs then
    */
   public static LocalCluster reopen(
       Path folder, List<Integer> ports, Consumer<KvNode.Builder> settings) {
@@ -107,7 +109,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** The names of all replicas, running or not. */
+  /** The names of all nodes, running or not. */
   public List<String> ids() {
     List<String> ids = new ArrayList<>();
     for (int i = 1; i <= size; i++) {
@@ -116,14 +118,14 @@ public final class LocalCluster implements AutoCloseable {
     return ids;
   }
 
-  /** The replicas that run, by name. */
+  /** The running nodes, sorted by name. */
   public List<KvNode> running() {
     synchronized (nodes) {
       return List.copyOf(nodes.values());
     }
   }
 
-  /** A replica that runs. */
+  /** The running node with this name. */
   public KvNode node(String id) {
     KvNode node = find(id);
     if (node == null) {
@@ -132,39 +134,42 @@ public final class LocalCluster implements AutoCloseable {
     return node;
   }
 
-  /** The directory of a replica. */
+  /** The directory of a node. */
   public Path directory(String id) {
     return folder.resolve(id);
   }
 
-  /** The address a replica listens on when it runs, {@code host:port}. */
+  /** The address a node listens on when it runs, {@code host:port}. */
   public String address(String id) {
     return address(ids().indexOf(id));
   }
 
-  /** The ports the replicas listen on, in the order of their names. */
+  /** The ports the nodes listen on, in the order of their names. */
   public List<Integer> ports() {
     return List.copyOf(ports);
   }
 
-  /** The replica that leads and is ready; the more advanced one when two believe they do. */
+  /**
+   * The node that leads and is ready. If two nodes consider themselves the leader, returns the more
+   * advanced node.
+   */
   public Optional<KvNode> leader() {
     return running().stream()
         .filter(KvNode::isLeader)
         .max((a, b) -> a.appliedPosition().compareTo(b.appliedPosition()));
   }
 
-  /** Waits until a replica leads and is ready. */
+  /** Waits until a node leads and is ready. */
   public KvNode awaitLeader() {
     return await("a leader", this::leader);
   }
 
-  /** Waits until a majority takes writes, through whichever replica, and returns the store. */
+  /** Waits until a majority accepts writes through any node, and returns the store. */
   public ReplicatedKv awaitKv() {
     return awaitLeader().kv();
   }
 
-  /** Waits for a leader, and returns a running replica that does not lead. */
+  /** Waits for a leader, and returns a running node that does not lead. */
   public KvNode awaitFollower() {
     return await(
         "a follower",
@@ -177,7 +182,10 @@ public final class LocalCluster implements AutoCloseable {
         });
   }
 
-  /** Waits until every running replica has applied what the most advanced one has applied now. */
+  /**
+   * Waits until every running replica has applied all entries that the most advanced replica has
+   * applied at the time of the call.
+   */
   public void awaitConverged() {
     long index = running().stream().mapToLong(n -> n.appliedPosition().index()).max().orElse(-1);
     for (KvNode node : running()) {
@@ -185,7 +193,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** Starts a replica that does not run, on its directory as it is. */
+  /** Starts a stopped node on its directory as it is. */
   public KvNode start(String id) {
     if (find(id) != null) {
       throw new IllegalStateException("replica " + id + " runs already");
@@ -193,7 +201,7 @@ public final class LocalCluster implements AutoCloseable {
     return start(id, described(id));
   }
 
-  /* The settings are the caller's code, so they are asked by the caller's thread alone. */
+  /* The settings are the caller's code, so only the caller's thread runs them. */
   private void startAll() {
     List<Runnable> starts = new ArrayList<>();
     for (String id : ids()) {
@@ -216,7 +224,7 @@ public final class LocalCluster implements AutoCloseable {
 
   private KvNode start(String id, KvNode.Builder builder) {
     if (ids().size() == 1 && !Files.exists(directory(id))) {
-      builder.init(); // spares the wait for a group that would call
+      builder.init(); // avoids the wait for a call from an existing group
     }
     KvNode node = builder.start();
     synchronized (nodes) {
@@ -225,7 +233,7 @@ public final class LocalCluster implements AutoCloseable {
     return node;
   }
 
-  /** Closes a replica. */
+  /** Closes a node. */
   public void stop(String id) {
     KvNode node = node(id);
     synchronized (nodes) {
@@ -234,13 +242,13 @@ public final class LocalCluster implements AutoCloseable {
     node.close();
   }
 
-  /** Closes a replica and starts it again. */
+  /** Closes a node and starts it again. */
   public KvNode restart(String id) {
     stop(id);
     return start(id);
   }
 
-  /** {@code n1=host:port,...} as every replica is told. */
+  /** The list {@code n1=host:port,...} that every node is configured with. */
   public String group() {
     StringBuilder group = new StringBuilder();
     for (int i = 0; i < size; i++) {
@@ -249,7 +257,7 @@ public final class LocalCluster implements AutoCloseable {
     return group.toString();
   }
 
-  /** Closes every replica that runs, all at once. The folder stays. */
+  /** Closes every running node, all at once. The folder stays. */
   @Override
   public void close() {
     List<Runnable> stops = new ArrayList<>();

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeoutException;
  * The clock of a {@link ThrowawayGroup}. It runs as the machine's clock does, and a test can move
  * it ahead. Thread-safe.
  *
- * <p>Expiries and leases go by this clock. Timeouts, waits for locks and elections take real time.
+ * <p>Expiries and leases follow this clock. Timeouts, waits for locks and elections take real time.
  *
  * <pre>{@code
  * kv.put(key, value, Duration.ofHours(1));
@@ -40,7 +40,7 @@ public final class TestClock {
   private static final Duration LONGEST = Duration.ofDays(36_500);
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  /** An expiry may lie within a millisecond, and the log's clock counts whole ones. */
+  /** An expiry may lie within a millisecond, and the log's clock counts whole milliseconds. */
   private static final Duration MARGIN = Duration.ofMillis(2);
 
   private static final byte[] ANY_KEY = "kvorum.clock".getBytes(UTF_8);
@@ -54,22 +54,23 @@ public final class TestClock {
   }
 
   /**
-   * Moves the clock ahead, as if all processes had paused for that long. On return, values whose
-   * time is over are gone on every replica that runs.
+   * Moves the clock ahead, as if all processes had paused for that long. On return, expired values
+   * are gone on every running replica.
    *
    * <p>Leases renew before and after the step. A step of half a lease's time to live, or less,
-   * keeps its locks. A step of the whole time to live loses them: on return {@code isHeld} is false
-   * and others can take them. Listeners and mirrors hear of it in their own threads, soon after.
+   * keeps its locks. A step of the whole time to live loses the locks: on return {@code isHeld} is
+   * false and other callers can take them. Listeners and mirrors are notified in their own threads,
+   * soon after.
    *
    * @param step zero or more; all steps together up to a hundred years
    * @throws IllegalStateException if no replica leads within a minute
-   * @throws UnavailableException if no majority answers within a minute
+   * @throws UnavailableException if no majority responds within a minute
    */
   public synchronized void advance(Duration step) {
     if (step == null || step.isNegative() || step.compareTo(left()) > 0) {
       throw new InvalidArgumentException("step is " + step + ", allowed are 0 to " + left());
     }
-    stampLogs(); // the grace that a new leader gives to leases begins before the step
+    stampLogs(); // the grace period that a new leader gives to leases begins before the step
     renewLeases();
     skipped.skip(step.plus(MARGIN).toNanos());
     stampLogs();

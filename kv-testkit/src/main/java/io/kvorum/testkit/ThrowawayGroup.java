@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 
 /**
  * A group for a test, in a temporary folder and with a {@link TestClock}. {@link KvorumTest} gives
- * one to each test. Start one yourself for other settings, or in another test framework.
+ * a group to each test. Start a group yourself for other settings, or in another test framework.
  *
- * <p>Its replicas keep no disk reserve. Otherwise they are those of a {@link LocalCluster}.
+ * <p>Its nodes keep no disk reserve. Otherwise they are like the nodes of a {@link LocalCluster}.
  *
  * <pre>{@code
  * try (ThrowawayGroup group = ThrowawayGroup.start(1, node -> node.cluster("orders"))) {
@@ -41,9 +41,9 @@ public final class ThrowawayGroup implements AutoCloseable {
   }
 
   /**
-   * Starts that many replicas, and returns when one of them leads.
+   * Starts that many nodes, and returns when one of them leads.
    *
-   * @param settings for each replica, as in {@link LocalCluster#start(Path, int, Consumer)}
+   * @param settings for each node, as in {@link LocalCluster#start(Path, int, Consumer)}
    */
   public static ThrowawayGroup start(int replicas, Consumer<KvNode.Builder> settings) {
     Path folder = temporaryFolder();
@@ -73,22 +73,22 @@ public final class ThrowawayGroup implements AutoCloseable {
     return node.kv();
   }
 
-  /** The replica that led first; always the same object. */
+  /** The node that led first; always the same object. */
   public KvNode node() {
     return node;
   }
 
-  /** All replicas, to stop and start them. */
+  /** All nodes, to stop and start them. */
   public LocalCluster cluster() {
     return cluster;
   }
 
-  /** The clock of all replicas, also of those that are started again. */
+  /** The clock of all nodes, including restarted nodes. */
   public TestClock clock() {
     return clock;
   }
 
-  /** Closes the replicas and deletes their folder. Closing it again does nothing. */
+  /** Closes the nodes and deletes their folder. A second close does nothing. */
   @Override
   public void close() {
     try {

@@ -9,16 +9,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
 
-/** Runs what takes a while, and mostly waits, side by side. */
+/** Runs slow tasks that mostly wait, concurrently. */
 final class Together {
 
   private Together() {}
 
   /**
-   * Runs all tasks, each on a thread of its own, and waits for their ends.
+   * Runs all tasks, each on a thread of its own, and waits until all have ended.
    *
-   * @param first failures that are thrown rather than others; of equals the first task's. The
-   *     others are suppressed ones of it
+   * @param first selects the failure to throw; if several or none match, the failure of the
+   *     earliest task wins. The other failures are added to it as suppressed exceptions
    */
   static void run(List<Runnable> tasks, Predicate<RuntimeException> first) {
     if (tasks.isEmpty()) {

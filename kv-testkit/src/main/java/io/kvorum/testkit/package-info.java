@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What tests of Kvorum, and of programs that embed it, have in common. */
+/** Test support for Kvorum, and for programs that embed it. */
 @NullMarked
 package io.kvorum.testkit;
 

@@ -23,7 +23,7 @@ final class Certificates {
 
   private final Path folder;
   private final List<String> hosts;
-  private int authority; // the number of the newest
+  private int authority; // the number of the newest authority
 
   Certificates(Path folder, Collection<String> hosts) {
     this.folder = folder;
@@ -42,7 +42,7 @@ final class Certificates {
         .allowJoin(Hosts.names(Chaos.MOST_HOSTS).toArray(String[]::new));
   }
 
-  /** Makes an authority, which all hosts trust beside the former one. */
+  /** Makes an authority, which all hosts trust in addition to the former authority. */
   void addAuthority() throws IOException, InterruptedException {
     Files.createDirectories(folder);
     authority++;
@@ -56,7 +56,10 @@ final class Certificates {
         StandardOpenOption.APPEND);
   }
 
-  /** Writes a key and a certificate of the newest authority over those of each host. */
+  /**
+   * Replaces the key and the certificate of each host; the newest authority signs the new
+   * certificate.
+   */
   void certify() throws IOException, InterruptedException {
     for (String host : hosts) {
       Files.writeString(folder.resolve("names"), "subjectAltName=DNS:" + host + "\n");

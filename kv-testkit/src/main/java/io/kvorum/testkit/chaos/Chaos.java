@@ -30,8 +30,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a group of replicas work while it is harmed, and judges what it did; the package says how.
- * Needs Linux.
+ * Runs a workload on a group of replicas, injects faults, and checks the results, as the package
+ * documentation describes. Needs Linux.
  *
  * <pre>{@code
  * Set<Fault> faults = EnumSet.range(Fault.KILL, Fault.MOVE);
@@ -52,8 +52,8 @@ public final class Chaos {
   private static final long CALM_MILLIS = 500;
 
   /**
-   * Of the replicas: faults are soon seen, checkpoints are often taken, and old versions are soon
-   * deleted. Starts, copies and hashes read all that a replica holds.
+   * The settings of the replicas: faults are soon detected, checkpoints are often taken, and old
+   * versions are soon deleted. Starts, copies and hashes read all data of a replica.
    */
   static final List<String> SETTINGS =
       List.of(
@@ -80,7 +80,7 @@ public final class Chaos {
   private int guardedWrites;
 
   /**
-   * @param replicas of the group when it begins
+   * @param replicas the initial size of the group
    * @param program main class of the replicas
    */
   Chaos(
@@ -99,18 +99,19 @@ public final class Chaos {
   }
 
   /**
-   * Harms one listed group in plain text, without backups, until the time is over or a promise is
-   * broken.
+   * Injects faults into one group with a fixed list of members, without TLS or backups, until the
+   * time is over or a promise is broken.
    *
-   * @param progress is told each fault, as a line
+   * @param progress receives one line for each fault
    */
   public static ChaosReport run(ChaosOptions options, Consumer<String> progress) {
     return run(options, ChaosSetup.PLAIN, progress);
   }
 
   /**
-   * The same for any setup. Backups are kept throughout, and restored at the end. Faults that this
-   * setup or this machine does not allow are left out, and {@code progress} is told so.
+   * As {@link #run(ChaosOptions, Consumer)}, for any setup. Backups are kept throughout, and
+   * restored at the end. Faults that this setup or this machine does not allow are left out, and
+   * {@code progress} receives a line that says so.
    *
    * @throws InvalidArgumentException if no fault is left; nothing was started
    */
@@ -162,7 +163,7 @@ public final class Chaos {
         Optional.ofNullable(problem));
   }
 
-  /** The longest pause of writes during each kind of fault, or in the calm before it. */
+  /** The longest pause of writes during each kind of fault, or in the fault-free time before it. */
   Map<Fault, Long> pauseMillis() {
     return new EnumMap<>(pauseMillis);
   }
@@ -221,7 +222,7 @@ public final class Chaos {
     }
   }
 
-  /* Returns the step that has ended the round, if one needs the clients to stop. */
+  /* Returns the step that has ended the round, if a step needs the clients to stop. */
   private @Nullable Step round(
       ProcessCluster cluster, Operator operator, FaultMaker maker, int number, long end)
       throws IOException, InterruptedException {
@@ -309,7 +310,7 @@ public final class Chaos {
     return file;
   }
 
-  /** Closes the replicas in order, so that what is left open, or broken on disk, shows. */
+  /** Closes the replicas cleanly, to reveal leaked handles and damaged files. */
   static void close(ProcessCluster cluster) {
     for (String id : cluster.ids()) {
       cluster.stop(id);
@@ -322,7 +323,7 @@ public final class Chaos {
                     : " ended with exit code " + code));
       }
       for (ReplicaCheck.Part part : ReplicaCheck.check(cluster.directory(id))) {
-        // Parts of large values that it lacks are still on their way to it.
+        // A missing blob of a large value is no problem: it is still being sent to this replica.
         if (part.report().problems().stream().anyMatch(problem -> !problem.contains("missing"))) {
           throw new AssertionError(part.path() + " is broken: " + part.report().problems());
         }

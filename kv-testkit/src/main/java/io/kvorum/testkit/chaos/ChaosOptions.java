@@ -8,15 +8,15 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * How long a group is harmed, and where.
+ * The duration, folder and faults of a chaos run.
  *
  * <p>Example: {@link Chaos}.
  *
  * @param folder for the data and logs of the replicas; new or empty
- * @param time after which no new fault is made
+ * @param time after which no new fault is injected
  * @param seed from which the faults follow
  * @param callsPerSecond of all clients together, at most
- * @param faults that may be made
+ * @param faults the faults that may be injected
  */
 public record ChaosOptions(
     Path folder, Duration time, long seed, int callsPerSecond, Set<Fault> faults) {

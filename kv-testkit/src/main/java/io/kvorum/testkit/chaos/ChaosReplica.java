@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * The program of a replica. It knows some words besides those of {@link io.kvorum.testkit.process};
- * keys are plain words here:
+ * The program of a replica. It accepts some commands in addition to those of {@link
+ * io.kvorum.testkit.process}; keys are plain words here:
  *
  * <pre>
  *   PAY millis from to amount             paid | refused    refused: it holds less
@@ -35,17 +35,17 @@ import java.util.function.UnaryOperator;
  * </pre>
  *
  * {@link OperatorWords} and {@link ServiceWords} add more. Besides the settings of {@link
- * ReplicaProgram} it takes {@value #SHARDED}, {@value #GROUP}, {@value #TLS} and {@value
+ * ReplicaProgram} the program takes {@value #SHARDED}, {@value #GROUP}, {@value #TLS} and {@value
  * #OPTIONAL_TLS}.
  *
- * <p>Its exit code is {@value #LEAKS} if it has closed in order and not given back all native
+ * <p>Its exit code is {@value #LEAKS} if it has closed cleanly but has not released all native
  * handles.
  */
 final class ChaosReplica {
 
   static final int LEAKS = 3;
 
-  /** The words are about the store over several groups. */
+  /** The setting that directs the commands to the store over several groups. */
   static final String SHARDED = "sharded";
 
   /** TLS with the files in the folder of this name, beside the data directory. */
@@ -56,7 +56,7 @@ final class ChaosReplica {
   /** The setting of a cluster that places its replicas itself. */
   static final String PLACED = "replicas=" + Chaos.REPLICAS;
 
-  /** Begins a last argument that takes the place of the group. */
+  /** The prefix of an optional last argument that replaces the group argument. */
   static final String GROUP = "group=";
 
   private ChaosReplica() {}
@@ -68,7 +68,7 @@ final class ChaosReplica {
   /**
    * Runs the replica.
    *
-   * @param more words, or others in the place of those that it knows
+   * @param more additional commands, or replacements for the built-in commands
    * @return the exit code of the process
    */
   static int run(String[] arguments, Map<String, Question> more) throws IOException {
@@ -92,10 +92,10 @@ final class ChaosReplica {
   }
 
   /**
-   * The same.
+   * Runs the replica with further settings.
    *
-   * @param settings on top of those that the arguments hold
-   * @param store that the words are about
+   * @param settings applied on top of the settings in the arguments
+   * @param store the store that the commands use
    */
   static int run(
       String[] arguments,
@@ -183,7 +183,7 @@ final class ChaosReplica {
     return (node, arguments) -> answer.apply(node, arguments.split(" ", -1));
   }
 
-  /** The same without a result. */
+  /** A question whose arguments are single words, and which has no result. */
   static Question order(BiConsumer<KvNode, String[]> action) {
     return question(
         (node, words) -> {

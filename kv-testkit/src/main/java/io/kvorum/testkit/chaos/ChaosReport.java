@@ -8,19 +8,20 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What a run found.
+ * The result of a chaos run.
  *
  * <p>Example: {@link Chaos}.
  *
- * @param seed gives back the same faults
- * @param faults how often each was made
- * @param calls that were judged
- * @param histories that were judged, and how many of them proved nothing: too many calls had no
- *     answer
- * @param longestPauseMillis in which no write was acknowledged
- * @param longestPauseFault what was done to the group then
- * @param mostMemoryBytes that one replica's process took; 0 if it is not known
- * @param problem the promise that was broken, or what did not come back; empty if there is none
+ * @param seed reproduces the same faults
+ * @param faults how often each fault was injected
+ * @param calls the number of calls that were checked
+ * @param histories the number of histories that were checked, and how many of them proved nothing
+ *     because too many calls had no response
+ * @param longestPauseMillis the longest time in which no write was acknowledged
+ * @param longestPauseFault the fault during that pause
+ * @param mostMemoryBytes the peak memory of one replica's process; 0 if it is not known
+ * @param problem the promise that was broken, or the component that did not recover; empty if there
+ *     is none
  */
 public record ChaosReport(
     long seed,

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster that is harmed: how it came to be, and what it uses. Immutable.
+ * The cluster under test: how it was formed, and which features it uses. Immutable.
  *
  * <pre>{@code
  * ChaosSetup drawn = ChaosSetup.drawn(seed); // for Chaos.run
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChaosSetup {
 
-  /** How a cluster came to be. */
+  /** How a cluster was formed. */
   public enum Origin {
     /** All replicas were started at once, with the same list of members. */
     LISTED,
@@ -28,16 +28,16 @@ public final class ChaosSetup {
     GROWN,
     /** One replica was restored from a backup, and the others joined it. */
     RESTORED,
-    /** One replica was left of a cluster and was recovered, and the others joined it. */
+    /** One replica survived from a cluster and was recovered, and the others joined it. */
     RECOVERED
   }
 
   /**
    * The size of a cluster that places its replicas itself.
    *
-   * @param mostNodes to which it is scaled
-   * @param groups of its store, if that has several: 2 to 8
-   * @param settings of its nodes, in the place of the usual ones
+   * @param mostNodes the largest size to which the cluster is scaled
+   * @param groups the number of groups, if the store has several: 2 to 8
+   * @param settings the settings of the nodes, which replace the usual settings
    */
   record Placed(int mostNodes, int groups, List<String> settings) {}
 
@@ -78,7 +78,7 @@ public final class ChaosSetup {
         null);
   }
 
-  /** The same with another origin. */
+  /** A copy of this setup with another origin. */
   public ChaosSetup withOrigin(Origin other) {
     return new ChaosSetup(other, seedList, tls, sharded, backups, placed);
   }
@@ -94,7 +94,7 @@ public final class ChaosSetup {
   /**
    * Whether the replicas use TLS.
    *
-   * @throws InvalidArgumentException if they should, and this machine has no {@code openssl}
+   * @throws InvalidArgumentException if TLS is requested, and this machine has no {@code openssl}
    */
   public ChaosSetup withTls(boolean used) {
     if (used && !Certificates.canBeMade()) {
@@ -109,8 +109,9 @@ public final class ChaosSetup {
   }
 
   /**
-   * Whether the cluster places its replicas itself; no seed draws that. All nodes then have the
-   * same settings. Without a seed list, their seeds are one name with an address for each node.
+   * Whether the cluster places its replicas itself; a setup that is drawn from a seed never does.
+   * All nodes then have the same settings. Without a seed list, their seeds are one name with an
+   * address for each node.
    */
   public ChaosSetup withPlacement(boolean used) {
     return new ChaosSetup(
@@ -164,7 +165,7 @@ public final class ChaosSetup {
     return backups;
   }
 
-  /** Why a fault cannot be made in such a cluster on this machine; empty if it can. */
+  /** Why a fault cannot be injected in such a cluster on this machine; empty if it can. */
   Optional<String> obstacle(Fault fault) {
     return switch (fault) {
       case HANGING_DISK, SLOW_DISK -> SlowDiskHosts.unavailable();

@@ -24,7 +24,7 @@ final class Clients implements AutoCloseable {
   private volatile boolean ended;
 
   /**
-   * @param most clients that there will be
+   * @param most the largest number of clients
    * @param callsPerSecond at most, of all clients together
    */
   Clients(int most, int callsPerSecond, Pauses pauses) {
@@ -33,12 +33,15 @@ final class Clients implements AutoCloseable {
     this.threads = Executors.newCachedThreadPool();
   }
 
-  /** Lets one more begin. */
+  /** Starts one more client. */
   void begin(Client client) {
     begin(client, 0);
   }
 
-  /** The same for a client whose calls cost more: it rests at least so long after each. */
+  /**
+   * Starts a client whose calls cost more: it pauses for at least {@code restMillis} after each
+   * call.
+   */
   void begin(Client client, long restMillis) {
     working.add(
         threads.submit(
@@ -57,21 +60,21 @@ final class Clients implements AutoCloseable {
       }
       return pauseMillis;
     } catch (KvException e) {
-      // Recorded where it matters. One that goes on at once fills the history with calls of a
-      // replica that is not there.
+      // The error is recorded where it matters. A client that retried at once would fill the
+      // history with calls to a replica that is down.
       return Math.max(pauseMillis, PAUSE_AFTER_FAILURE_MILLIS);
     }
   }
 
-  /** Whether one has seen a broken promise; {@link #end} tells which. */
+  /** Whether a client has seen a broken promise; {@link #end} tells which. */
   boolean isBroken() {
     return working.stream().anyMatch(Future::isDone);
   }
 
   /**
-   * Stops them all, and waits for their last calls.
+   * Stops all clients, and waits for their last calls.
    *
-   * @throws AssertionError if one has seen a broken promise
+   * @throws AssertionError if a client has seen a broken promise
    */
   void end() throws InterruptedException {
     ended = true;

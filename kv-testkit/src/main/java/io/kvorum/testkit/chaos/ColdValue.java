@@ -10,25 +10,25 @@ import java.util.TreeSet;
 final class ColdValue {
 
   static final String KEY = "cold";
-  private static final int BYTES = 5 << 20; // enough to go beside the log
+  private static final int BYTES = 5 << 20; // large enough to bypass the log
 
   /** The arguments of PUT-LARGE and CHECK-LARGE. */
   static final String WORDS = KEY + " 1 " + BYTES;
 
   private final SortedSet<Path> parts = new TreeSet<>();
 
-  /** Notes the parts in a data directory that holds no other large value. */
+  /** Records the blob files of a data directory that holds no other large value. */
   void noteParts(Path directory) {
     Directories.files(directory.resolve("parts"), "[0-9a-f]{64}")
         .forEach(part -> parts.add(directory.relativize(part)));
   }
 
-  /** Where its parts belong in a data directory. */
+  /** The paths of the value's blob files in a data directory. */
   List<Path> parts(Path directory) {
     return parts.stream().map(directory::resolve).toList();
   }
 
-  /** Judges the answer to CHECK-LARGE. */
+  /** Checks the response to CHECK-LARGE. */
   static void check(String where, String answer) {
     if (!answer.equals("same")) {
       throw new AssertionError("the large value " + KEY + " in " + where + ": " + answer);

@@ -19,14 +19,14 @@ final class Directories {
 
   private Directories() {}
 
-  /** Deletes a directory with all that is in it, if it is there. */
+  /** Deletes a directory and its content, if it exists. */
   static void delete(Path directory) {
     if (Files.exists(directory)) {
       below(directory).stream().sorted(Comparator.reverseOrder()).forEach(Directories::remove);
     }
   }
 
-  /** Copies a directory that nobody writes; there is nothing at the other path yet. */
+  /** Copies a directory that is not being written; the target must not exist. */
   static void copy(Path from, Path to) {
     for (Path file : below(from)) {
       try {
@@ -40,7 +40,7 @@ final class Directories {
   /** The files below a directory whose names match, sorted. A replica may be writing there. */
   static List<Path> files(Path directory, String regex) {
     List<Path> found = new ArrayList<>();
-    File[] entries = directory.toFile().listFiles(); // null: it is gone
+    File[] entries = directory.toFile().listFiles(); // null: the directory is gone
     for (File entry : entries == null ? new File[0] : entries) {
       if (entry.isDirectory()) {
         found.addAll(files(entry.toPath(), regex));
@@ -52,14 +52,14 @@ final class Directories {
     return found;
   }
 
-  /** Whether a replica knows all that it has promised, so that it counts for a majority. */
+  /** Whether a replica remembers all its promises, so that it counts for a majority. */
   static boolean isAdmitted(Path directory) {
     Properties identity = identity(directory);
-    return !identity.isEmpty() // one of before 0.2 does not say it
+    return !identity.isEmpty() // versions before 0.2 lack the property
         && Boolean.parseBoolean(identity.getProperty("remembers", "true"));
   }
 
-  /** Whether another replica has met the newest start of this one. */
+  /** Whether another replica has seen the newest start of this replica. */
   static boolean hasMet(Path other, String id, Path directory) {
     String start = identity(directory).getProperty("start", "none");
     try {
@@ -78,7 +78,7 @@ final class Directories {
     try (Reader reader = Files.newBufferedReader(directory.resolve("IDENTITY"))) {
       properties.load(reader);
     } catch (NoSuchFileException e) {
-      return properties; // it has not begun
+      return properties; // the replica has not started
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

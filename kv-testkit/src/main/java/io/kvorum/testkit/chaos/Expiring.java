@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * Writes values that expire. Before its time each is there, and soon after it is gone. The group's
- * time follows the clock of this machine, on which all replicas run.
+ * Writes values that expire. Each value must exist until its expiry, and be gone soon after. The
+ * group's time follows the clock of this machine, on which all replicas run.
  */
 final class Expiring implements Client {
 
@@ -25,7 +25,7 @@ final class Expiring implements Client {
   private static final long EARLY_MILLIS = 1_200;
   private static final long LATE_MILLIS = 15_000;
 
-  /** One that was acknowledged. */
+  /** A value whose write was acknowledged. */
   private record Value(byte[] key, long endMillis) {}
 
   private final String prefix;
@@ -33,7 +33,10 @@ final class Expiring implements Client {
   private final Random random;
   private final List<Value> written = new ArrayList<>();
 
-  /* When a read first found a value after its end. Without a leader the group's time stands still. */
+  /*
+   * When a read first found a value after its expiry. Without a leader the group's time stands
+   * still.
+   */
   private final Map<Value, Long> overdue = new HashMap<>();
 
   private int count;

@@ -2,7 +2,7 @@
 package io.kvorum.testkit.chaos;
 
 /**
- * What is done to a group of replicas: an accident, or a procedure of the manual.
+ * A fault that is injected into a group of replicas: an accident, or a procedure of the manual.
  *
  * <p>Example: {@link Chaos}.
  */
@@ -50,7 +50,10 @@ public enum Fault {
     return this == ADD || this == REMOVE || this == REPLACE;
   }
 
-  /** Whether it is told apart from the loss of a majority only in a group that is whole. */
+  /**
+   * Whether this fault can be distinguished from the loss of a majority only if the group is
+   * complete.
+   */
   boolean needsWholeGroup() {
     return switch (this) {
       case KILL, KILL_ALL, PAUSE, RESTART, ISOLATE, MUTE, DEAF, SLOW, FULL_DISK, MOVE, NEW_POD ->
@@ -59,12 +62,12 @@ public enum Fault {
     };
   }
 
-  /** Whether a new cluster takes the place of the old one, whose clients must stop before. */
+  /** Whether a new cluster replaces the old cluster, whose clients must stop first. */
   boolean endsCluster() {
     return this == RESTORE || this == RECOVER;
   }
 
-  /** Whether it needs hosts that can delay fsync. */
+  /** Whether this fault needs hosts that can delay fsync. */
   boolean delaysFsync() {
     return this == HANGING_DISK || this == SLOW_DISK;
   }

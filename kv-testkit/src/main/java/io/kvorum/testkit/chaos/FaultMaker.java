@@ -18,12 +18,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes faults in a running group, and mends them. When something does not come back in time, an
- * IllegalStateException tells what. One thread.
+ * Injects faults into a running group, and repairs them. If a component does not recover in time,
+ * an IllegalStateException names it. One thread.
  */
 final class FaultMaker {
 
-  /* Writes go on within so long after a replica is killed; a leader is elected within the other. */
+  /* The times within which writes resume after a replica is killed, and a leader is elected. */
   private static final long ACKNOWLEDGED_MILLIS = 1_000;
   private static final long ELECTED_MILLIS = 3_000;
 
@@ -57,7 +57,7 @@ final class FaultMaker {
     isOver = () -> System.nanoTime() - nanos >= 0;
   }
 
-  /** To whom this happens: a member, or the host of one that is to come. */
+  /** The target of the fault: a member, or the host of a future member. */
   String victim(Step step) throws InterruptedException {
     if (step.fault() == Fault.ADD) {
       return operator.spareHost();
@@ -68,7 +68,7 @@ final class FaultMaker {
         : ids.get(step.victim() % ids.size());
   }
 
-  /** Makes the fault, and mends it. */
+  /** Injects the fault, and repairs it. */
   void make(Step step, String victim) throws IOException, InterruptedException {
     if (step.fault().needsWholeGroup() || step.lasts()) {
       nodes.awaitWhole();
@@ -178,7 +178,7 @@ final class FaultMaker {
     killer.join();
   }
 
-  /* A short one ends with SIGKILL while the node closes. */
+  /* A short grace period ends with SIGKILL while the node closes. */
   private static Duration grace(Step step) {
     return step.lasts() ? Pods.GRACE : Duration.ofMillis(step.millis() / 10);
   }
@@ -199,11 +199,11 @@ final class FaultMaker {
   private void delayFsync(Step step, String id, long millis) throws InterruptedException {
     Objects.requireNonNull(disks).slow(id, millis);
     sleep(step);
-    nodes.awaitWrites(cluster.others(id), Nodes.BRIEF); // quicker than one such fsync
+    nodes.awaitWrites(cluster.others(id), Nodes.BRIEF); // shorter than one delayed fsync
     disks.heal();
   }
 
-  /* A start has cost the node its lead. It may refuse to lead again, or hand over. */
+  /* A restart has cost the node its leadership. The node may refuse to lead again, or hand over. */
   private void offerLead(String id) {
     try {
       nodes.ask(id, Nodes.BRIEF, "LEAD");
@@ -212,11 +212,11 @@ final class FaultMaker {
     }
   }
 
-  /* The replica mends the file by itself. If a read meets the damage first, it stops. */
+  /* The replica repairs the file by itself. If a read meets the damage first, the replica stops. */
   private void flipBit(String id, Random random) throws IOException, InterruptedException {
     Path directory = cluster.directory(id);
     nodes.insist(id, "CHECKPOINT");
-    // Those of checkpoints are complete, and most are links to the files of a store.
+    // The table files of checkpoints are complete, and most are links to the files of a store.
     List<Path> tables =
         Directories.files(directory, ".*[.]sst").stream()
             .filter(file -> directory.relativize(file).toString().contains("/sm/"))
@@ -226,7 +226,7 @@ final class FaultMaker {
     FlippedBit bit;
     try {
       bit = FlippedBit.in(files.get(random.nextInt(files.size())), random);
-    } catch (NoSuchFileException e) { // a newer checkpoint has taken its place
+    } catch (NoSuchFileException e) { // a newer checkpoint has replaced the file
       bit = FlippedBit.in(operator.cold().parts(directory).get(0), random);
     }
     awaitRepair(id, bit);
@@ -248,7 +248,7 @@ final class FaultMaker {
     return !nodes.ask(id, "STOPPED").isEmpty();
   }
 
-  /* Somebody must have seen that the replica went on since: nobody else can know it. */
+  /* The voters must see a newer start of the replica: only they can detect the older copy. */
   private void putOlderDirectoryBack(String id, Step step) throws InterruptedException {
     Path directory = cluster.directory(id);
     Path copy = directory.resolveSibling(id + ".old");
@@ -271,8 +271,9 @@ final class FaultMaker {
   }
 
   /*
-   * Where it can hurt: writes are acknowledged that some do not get. Then all that hold them are
-   * gone, and this replica, which has forgotten them, makes a majority with those that lack them.
+   * The worst case: some replicas miss acknowledged writes. Then all replicas that hold those
+   * writes are killed. This replica, which has lost the writes, forms a majority with the replicas
+   * that missed them.
    */
   private void loseMemory(String id, Step step, Runnable loss) throws InterruptedException {
     String leader = cluster.awaitLeader();
@@ -295,7 +296,7 @@ final class FaultMaker {
     cluster.ids().forEach(cluster::awaitReady);
   }
 
-  /* One that is about to leave is spared: it would be gone, not killed. */
+  /* A member that is about to leave is spared: it would be gone, not killed. */
   private void killLeader(String spared, long millis) {
     try {
       TimeUnit.MILLISECONDS.sleep(millis);

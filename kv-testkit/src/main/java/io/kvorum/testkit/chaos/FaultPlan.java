@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/** An endless row of faults that follows from a seed. */
+/** An endless sequence of faults that follows from a seed. */
 final class FaultPlan implements Iterator<Step> {
 
   private static final int FEWEST = 3;
@@ -21,8 +21,9 @@ final class FaultPlan implements Iterator<Step> {
   private int members;
 
   /**
-   * @param members of the group when it begins
-   * @param kinds of faults; members that are only added or only removed do both in turn
+   * @param members the initial size of the group
+   * @param kinds the kinds of faults; a plan that would only add or only remove members does both
+   *     in turn
    */
   FaultPlan(long seed, int members, Set<Fault> kinds) {
     this.random = new Random(seed);
@@ -35,7 +36,7 @@ final class FaultPlan implements Iterator<Step> {
     return true;
   }
 
-  /* Each kind has its turn before one comes again. */
+  /* Each kind has its turn before any kind is repeated. */
   @Override
   public Step next() {
     if (left.isEmpty()) {

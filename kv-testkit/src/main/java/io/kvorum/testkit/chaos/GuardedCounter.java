@@ -7,7 +7,7 @@ import java.util.TreeMap;
 
 /**
  * A counter that several clients raise under a lock. Each count is acknowledged once, and a later
- * holder of the lock writes a higher one. Thread-safe.
+ * holder of the lock writes a higher count. Thread-safe.
  */
 final class GuardedCounter {
 

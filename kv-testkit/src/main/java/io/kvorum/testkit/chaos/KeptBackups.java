@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Has one node keep every commit in one folder, after each of its starts, whatever became of its
- * disk.
+ * Makes one node archive every commit in one folder, after each of its starts, whatever happened to
+ * its disk.
  */
 final class KeptBackups implements Client {
 
@@ -45,7 +45,9 @@ final class KeptBackups implements Client {
     return false;
   }
 
-  /** Brings all acknowledged writes into the folder, and lets go of it until the next call. */
+  /**
+   * Brings all acknowledged writes into the folder, and releases the folder until the next call.
+   */
   void catchUp() throws InterruptedException {
     String id = keeper();
     nodes.insist(id, "KEEP", sharded);
@@ -56,19 +58,19 @@ final class KeptBackups implements Client {
                 cluster.kv(id, Round.CALM).write(List.of(Mutation.put(MARK, MARK))).timestamp()));
     nodes.awaitWrites(List.of(id));
     nodes.insist(id, "END-KEEPING");
-    // An end does not tell whether it has got everything. A beginning does.
+    // Stopping the backup does not confirm that the folder is complete. Starting it does.
     nodes.insist(id, "KEEP", sharded);
     nodes.insist(id, "END-KEEPING");
   }
 
-  /** Deletes what only older moments need. */
+  /** Deletes the files that are needed only to restore older timestamps. */
   void prune() {
     List<Path> unused = BackupFolder.prune(folder(), 1, KEPT);
     Instant oldest = Instant.now().minus(KEPT);
     marks.removeIf(mark -> Instant.ofEpochMilli(mark >>> 16).isBefore(oldest));
   }
 
-  /** Timestamps that must restore. */
+  /** The timestamps that must be restorable. */
   List<Long> marks() {
     return List.copyOf(marks);
   }

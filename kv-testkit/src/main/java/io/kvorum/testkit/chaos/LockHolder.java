@@ -14,16 +14,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a lock for good, and writes through it. The holder is healthy while these writes are
- * acknowledged without a long gap, and a healthy holder must keep its lock. So a machine that is
- * too busy to renew a lease breaks no promise. Thread-safe.
+ * Holds a lock permanently, and writes under that lock. The holder is healthy while these writes
+ * are acknowledged without a long gap, and a healthy holder must keep its lock. So a machine that
+ * is too busy to renew a lease breaks no promise. Thread-safe.
  */
 final class LockHolder {
 
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(30);
   private static final long LONGEST_GAP_NANOS = TIME_TO_LIVE.toNanos() / 6;
 
-  /* Covers all tries to renew: from a third of the time to live to three quarters of it. */
+  /* Covers all renewal attempts: from a third of the time to live to three quarters of it. */
   private static final long HEALTHY_NANOS = TIME_TO_LIVE.toNanos() / 2;
 
   private static final byte[] KEY = "lock-holder".getBytes(UTF_8); // in the group of the locks
@@ -42,9 +42,9 @@ final class LockHolder {
   }
 
   /**
-   * Writes once, and takes a lock before if it holds none.
+   * Writes once, and first takes a lock if this holder has none.
    *
-   * @throws IllegalStateException if it was healthy and has lost its lock
+   * @throws IllegalStateException if the holder was healthy and has lost its lock
    */
   synchronized void write(ReplicatedKv kv) {
     if (held == null) {

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Asks the nodes of a cluster how they do, and waits for them within {@link Patience}. */
+/**
+ * Queries the state of a cluster's nodes, and waits for them within the bounds of {@link Patience}.
+ */
 final class Nodes {
 
   private static final Duration ORDER = Duration.ofSeconds(20);
@@ -17,7 +19,7 @@ final class Nodes {
   /** The timeout of a call that should not take long. */
   static final Duration BRIEF = Duration.ofSeconds(2);
 
-  /* Many times what a fail-over takes: it tells a cluster that is stuck from a busy machine. */
+  /* Many times the duration of a fail-over, to distinguish a stuck cluster from a busy machine. */
   private static final Duration PROGRESS = Duration.ofSeconds(90);
 
   private final ProcessCluster cluster;
@@ -35,7 +37,7 @@ final class Nodes {
     this.isPlaced = isPlaced;
   }
 
-  /** Asks a word of {@link ChaosReplica} once. */
+  /** Sends a command of {@link ChaosReplica} once. */
   String ask(String id, String word, String... arguments) {
     return ask(id, ORDER, word, arguments);
   }
@@ -48,7 +50,7 @@ final class Nodes {
             timeout.plus(GRACE));
   }
 
-  /** Asks until the node answers without an error. */
+  /** Repeats a command until the node responds without an error. */
   String insist(String id, String word, String... arguments) throws InterruptedException {
     StringBuilder answer = new StringBuilder();
     Patience.repeat(
@@ -70,7 +72,7 @@ final class Nodes {
     awaitWrites(ids, ORDER.dividedBy(2));
   }
 
-  /** The same with another timeout for each write. */
+  /** As {@link #awaitWrites(List)}, with another timeout for each write. */
   void awaitWrites(List<String> ids, Duration timeout) throws InterruptedException {
     for (String id : ids) {
       Patience.await(
@@ -80,7 +82,10 @@ final class Nodes {
     }
   }
 
-  /** Waits until all members run, know each other, and hold what the group had committed. */
+  /**
+   * Waits until all members run, know each other, and hold all entries that the group had
+   * committed.
+   */
   void awaitWhole() throws InterruptedException {
     AtomicLong index = new AtomicLong();
     Patience.repeat("the leader answers", () -> index.set(applied(cluster.awaitLeader())));
@@ -103,7 +108,7 @@ final class Nodes {
     }
   }
 
-  /** How a node sees itself and the cluster, or why it does not tell. */
+  /** A node's view of itself and the cluster, or the reason why the node does not report it. */
   String describe(String id) {
     try {
       return ask(id, BRIEF, "DESCRIBE");
@@ -130,8 +135,8 @@ final class Nodes {
   }
 
   /*
-   * A replica on an older directory may find out late, and asks to be started again. Whatever else
-   * stops one is a broken promise.
+   * A replica on an older directory may find out late, and asks to be started again. Any other stop
+   * of a replica is a broken promise.
    */
   private void checkRuns(String id) {
 

@@ -20,14 +20,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out the procedures of the manual as they are written. Between two steps it waits for
- * {@code ready()} of the node that it has changed, and for nothing else. One thread.
+ * Carries out the procedures of the manual as they are written. Between two steps the operator
+ * waits for {@code ready()} of the node that it has changed, and for nothing else. One thread.
  */
 final class Operator {
 
   private static final Duration CHANGE = Duration.ofSeconds(20);
 
-  /* Of the network while a node gets its copy, so that a step which comes too early shows. */
+  /*
+   * The network delay while a node gets its copy, so that a step which comes too early is noticed.
+   */
   private static final long COPY_DELAY_MILLIS = 10;
 
   private static final Duration SHORT_REPAIR_DELAY = Duration.ofSeconds(5);
@@ -72,7 +74,7 @@ final class Operator {
     return cold;
   }
 
-  /** Whether this node is started with settings that name no other one. */
+  /** Whether this node is started with settings that name no other node. */
   boolean isLoneFounder(String id) {
     return id.equals(loneFounder);
   }
@@ -80,7 +82,8 @@ final class Operator {
   // ---- a new cluster -------------------------------------------------------------------------
 
   /**
-   * Makes a cluster of so many nodes, by way of its origin, with the accounts and the cold value.
+   * Creates a cluster of {@code size} nodes, as its origin prescribes, with the accounts and the
+   * cold value.
    */
   void found(int size) throws IOException, InterruptedException {
     if (setup.hasTls()) {
@@ -163,10 +166,13 @@ final class Operator {
     startAlone(id);
   }
 
-  /** Loses all other directories, and goes on with this one. No client may write. */
+  /**
+   * Loses all other directories, and continues with the directory of this node. No client may
+   * write.
+   */
   void recover(String id) throws InterruptedException {
     nodes.awaitWhole();
-    // A recovery may lose what the survivor lacks, so let it lack nothing.
+    // A recovery may lose the writes that the survivor lacks, so the survivor must catch up first.
     nodes.awaitWrites(List.of(id));
     Patience.await(id + " holds all parts", () -> holdsParts(id));
     continueWith(id);
@@ -193,7 +199,9 @@ final class Operator {
     }
   }
 
-  /* This process does not know the names of the hosts; the start tells the address. */
+  /*
+   * This process does not know the names of the hosts; the node gets its real address at the start.
+   */
   private KvNode.Builder offline(String id) {
     return KvNode.builder().dataDir(cluster.directory(id)).peer(id, "127.0.0.1:1").cluster(name());
   }
@@ -270,12 +278,12 @@ final class Operator {
   }
 
   /**
-   * The host is lost, and a spare one comes. With placement, no call repairs the groups.
+   * The host is lost, and a spare host replaces it. With placement, no call repairs the groups.
    *
    * @param staysImpatient whether the repair delay stays so short that later faults outlast it
    */
   void replaceLost(String id, boolean staysImpatient) throws InterruptedException {
-    String spare = spareHost(); // not the lost one, which is still a member
+    String spare = spareHost(); // not the lost host, which is still a member
     if (!setup.isPlaced()) {
       cluster.kill(id);
       remove(id);
@@ -296,7 +304,7 @@ final class Operator {
     }
   }
 
-  /** A host with another name takes the place of one that is lost, or with placement drained. */
+  /** A host with another name replaces a host that is lost or, with placement, drained. */
   void exchangeHost(String old, String id) throws InterruptedException {
     if (setup.isPlaced()) {
       add(id);
@@ -367,7 +375,7 @@ final class Operator {
 
   // ---- with placement ------------------------------------------------------------------------
 
-  /** Deletes a pod, and starts it again once all others have written without it. */
+  /** Deletes a pod, and starts it again once all other nodes have written without it. */
   void replacePod(String id, Duration grace, boolean losesVolume) throws InterruptedException {
     pods.delete(List.of(id), grace);
     if (losesVolume) {
@@ -379,8 +387,8 @@ final class Operator {
   }
 
   /**
-   * Starts the lowest free numbers on the volumes that they have kept, and then ends as many of the
-   * highest numbers at once. Only a store of several groups needs a call for that.
+   * Starts the pods with the lowest free numbers on their retained volumes, and then stops as many
+   * pods with the highest numbers at once. Only a store of several groups needs a call for that.
    */
   void scale(Duration grace) throws InterruptedException {
     int size = cluster.ids().size();
@@ -424,7 +432,7 @@ final class Operator {
     nodes.insist(cluster.ids().get(0), "REPAIR-DELAY", Long.toString(delay.toMillis()));
   }
 
-  /* A list names the first three hosts, and the others only once one of those has left for good. */
+  /* A seed list names the first three hosts; all members once one of the three has left. */
   private String seedsOfPods() {
     if (!setup.hasSeedList()) {
       return hosts.service();

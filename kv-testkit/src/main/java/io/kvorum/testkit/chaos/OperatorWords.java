@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator asks of a {@link ChaosReplica}. The first argument of each word is its timeout
- * in milliseconds.
+ * The commands that an operator sends to a {@link ChaosReplica}. The first argument of each command
+ * is its timeout in milliseconds.
  *
  * <pre>
  *   READY                       an error with the reason, unless ready() says yes
@@ -64,8 +64,8 @@ final class OperatorWords {
   static final String BACKUPS = "backups";
 
   /*
-   * Transfers and guarded writes span both groups. A recorded history lies in one, because it is
-   * judged by its timestamps.
+   * Transfers and guarded writes span both groups. A recorded history lies in one group, because it
+   * is checked by its timestamps.
    */
   private static final Routes ROUTES =
       Routes.all("a")
@@ -75,7 +75,7 @@ final class OperatorWords {
 
   private static final Duration BACKUP_INTERVAL = Duration.ofMinutes(1);
 
-  /* Each look asks all nodes. */
+  /* Each poll queries all nodes. */
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
   private final Path backups;

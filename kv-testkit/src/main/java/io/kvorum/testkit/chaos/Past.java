@@ -16,13 +16,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** What the keys of the newest rounds held at each timestamp, by their judged histories. */
+/** The values of the newest rounds' keys at each timestamp, according to the checked histories. */
 final class Past {
 
   private static final int MOST_ROUNDS = 50;
   private static final int MOST_KEYS = 100;
 
-  /* A watch that was judged sound tells each commit of its round but the first. */
+  /* A watch that passed the check reports each commit of its round but the first. */
   private final Deque<WatchRun> rounds = new ArrayDeque<>();
 
   void add(History history) {
@@ -43,8 +43,8 @@ final class Past {
   /**
    * Compares a store with the history.
    *
-   * @param what the store is, for the message
-   * @param timestamp the moment that the store must show
+   * @param what a description of the store, for the message
+   * @param timestamp the timestamp whose state the store must show
    */
   void check(String what, BasicKv kv, long timestamp) {
     for (WatchRun round : rounds) {

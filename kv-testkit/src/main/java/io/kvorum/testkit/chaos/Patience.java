@@ -10,9 +10,7 @@ import java.util.function.BooleanSupplier;
 /** Bounded waits for a cluster. */
 final class Patience {
 
-  /**
-   * On a busy machine a process may start for half a minute, and elections fail for want of time.
-   */
+  /** On a busy machine a process may take half a minute to start, and elections time out. */
   private static final Duration LONGEST = Duration.ofMinutes(5);
 
   private static final long POLL_MILLIS = 50;

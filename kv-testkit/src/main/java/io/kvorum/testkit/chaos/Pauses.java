@@ -5,11 +5,11 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The longest time in which no write was acknowledged, and the first fault in it: the group may be
- * busy with that one long after it was mended.
+ * busy with that fault long after its repair.
  */
 final class Pauses {
 
-  /** What is done to the group between two faults. */
+  /** The name of the state between two faults. */
   static final String NOTHING = "nothing";
 
   // guarded by this
@@ -38,7 +38,7 @@ final class Pauses {
     first = fault;
   }
 
-  /** Nobody writes for a while. */
+  /** Restarts the measurement after a time in which no client was writing. */
   synchronized void rest() {
     last = System.nanoTime();
     first = fault;

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Starts and ends nodes as Kubernetes does with the pods of a StatefulSet. A pod keeps its name and
- * its volume, gets a new IP address, and is in DNS later than it runs. The nodes are told nothing.
- * One thread.
+ * its volume, gets a new IP address, and appears in DNS only after it has started. The nodes are
+ * not notified. One thread.
  */
 final class Pods {
 
@@ -50,7 +50,7 @@ final class Pods {
     order.forEach(this::include);
   }
 
-  /** Starts pods side by side. The others learn the name of each only when it runs. */
+  /** Starts pods concurrently. The other pods learn the name of a pod only when that pod runs. */
   void create(List<String> ids) {
     ids.forEach(id -> hosts.announce(id, List.of(id)));
     cluster.startAgain(ids);
@@ -69,7 +69,7 @@ final class Pods {
     cluster.include(id);
   }
 
-  /** Ends pods side by side, by SIGTERM and after the grace period by SIGKILL. */
+  /** Ends pods concurrently, by SIGTERM and after the grace period by SIGKILL. */
   void delete(List<String> ids, Duration grace) {
     List<CompletableFuture<Boolean>> ends =
         ids.stream()
@@ -87,7 +87,7 @@ final class Pods {
     ids.forEach(hosts::withdraw);
   }
 
-  /** The same for pods that do not come back soon. */
+  /** As {@link #delete}, for pods that do not come back soon. */
   void retire(List<String> ids, Duration grace) {
     ids.forEach(cluster::exclude);
     delete(ids, grace);

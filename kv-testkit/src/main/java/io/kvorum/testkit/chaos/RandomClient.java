@@ -16,8 +16,8 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Writes, prefix deletes, transactions, and reads of several kinds, on so few keys that they meet.
- * The seed decides which.
+ * Writes, prefix deletes, transactions, and reads of several kinds, on so few keys that they
+ * collide. The seed decides which call comes next.
  */
 final class RandomClient implements Client {
 
@@ -33,7 +33,7 @@ final class RandomClient implements Client {
   private long newest; // the timestamp of its last commit
 
   /**
-   * @param prefix of all its keys
+   * @param prefix the prefix of all keys of this client
    * @param values so that every value is written once only
    */
   RandomClient(RecordingKv kv, String prefix, Random random, AtomicLong values) {
@@ -43,7 +43,7 @@ final class RandomClient implements Client {
     this.values = values;
   }
 
-  /** All its keys. */
+  /** All keys of the client with this prefix. */
   static KeyRange range(String prefix) {
     return KeyRange.prefix(bytes(prefix));
   }

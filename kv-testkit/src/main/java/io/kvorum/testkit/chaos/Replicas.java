@@ -12,12 +12,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** How one client reaches the group: each call goes to any member, whether that runs or not. */
+/**
+ * How one client reaches the group: each call goes to any member, whether that member runs or not.
+ */
 final class Replicas {
 
   private static final Duration GRACE = Duration.ofMillis(500);
 
-  /* What a group that is harmed may answer; empty: nothing. A removed replica has failed. */
+  /* The errors that faults may cause; empty: no response. A removed replica has failed. */
   private static final Set<String> EXPECTED =
       Set.of(
           "",
@@ -41,7 +43,7 @@ final class Replicas {
     this(cluster, () -> anyOf(cluster.ids(), random), timeout);
   }
 
-  /** For a client that chooses itself. */
+  /** For a client that chooses the replica itself. */
   Replicas(ProcessCluster cluster, Supplier<String> choice, Duration timeout) {
     this.cluster = cluster;
     this.choice = choice;
@@ -56,8 +58,8 @@ final class Replicas {
   /**
    * Asks some replica a question of {@link ChaosReplica}.
    *
-   * @throws OutcomeUnknownException if what it was to do may have been done
-   * @throws UnavailableException if it was not done
+   * @throws OutcomeUnknownException if the command may have been carried out
+   * @throws UnavailableException if the command was not carried out
    */
   String ask(String word, String arguments) {
     try {

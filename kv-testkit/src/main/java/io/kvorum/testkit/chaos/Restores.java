@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Judges the backups of a run that has ended: restores them in this process, and damages them. */
+/** Checks the backups of a run that has ended: restores them in this process, and damages them. */
 final class Restores {
 
   private final KeptBackups backups;
@@ -96,7 +96,7 @@ final class Restores {
       long last = builder.restore(backups.folder(), wanted).timestamp();
       try (KvNode node = builder.start()) {
         ReplicatedKv kv = sharded ? node.groups().sharded() : node.kv();
-        // Several groups go back to their last common moment.
+        // Several groups go back to their last common timestamp.
         past.check(what, BasicKv.of(kv), sharded && wanted != MvccStore.LATEST ? last : wanted);
         ColdValue.check(
             what, ChaosReplica.checkLarge(kv, Round.CALM.toMillis() + " " + ColdValue.WORDS));

@@ -17,8 +17,8 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients that work on the group for a while, on keys of their own, and the judgement of what they
- * saw. What breaks a promise is an AssertionError that says it.
+ * Clients that work on the group for a while, on keys of their own, and the check of their
+ * observations. A broken promise is reported by an AssertionError.
  */
 final class Round implements AutoCloseable {
 
@@ -31,7 +31,7 @@ final class Round implements AutoCloseable {
   private static final long REST_MILLIS = 400;
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** The timeout of a call while nothing is harmed. */
+  /** The timeout of a call while no fault is active. */
   static final Duration CALM = Duration.ofSeconds(30);
 
   private final ProcessCluster cluster;
@@ -72,7 +72,7 @@ final class Round implements AutoCloseable {
     this.counter = new GuardedCounter(prefix + "guarded/");
   }
 
-  /** Lets the clients begin. */
+  /** Starts the clients. */
   void begin() {
     RecordingKv first = recording("first", cluster.awaitLeader());
     long start = first.put((history() + FIRST).getBytes(UTF_8), new byte[0]).timestamp();
@@ -118,14 +118,14 @@ final class Round implements AutoCloseable {
   }
 
   /**
-   * Stops the clients and looks at what all replicas hold; the group must be whole.
+   * Stops the clients and checks the data of all replicas; the group must be complete.
    *
-   * @return what is to be judged yet
+   * @return the history, which is still to be checked
    */
   History end() throws InterruptedException {
     clients.end();
     for (String id : cluster.ids()) {
-      // So that an acknowledged write which was lost has somebody to miss it.
+      // A final read, so that the loss of an acknowledged write shows in the history.
       var unused = recording("end-" + id, id).scan(RandomClient.range(history()), 100);
       Transfers.check(cluster.kv(id, CALM));
       mirrors.check(new Replicas(cluster, () -> id, CALM));
@@ -158,7 +158,7 @@ final class Round implements AutoCloseable {
     return counter.size();
   }
 
-  /** What the clients did so far. */
+  /** The history of the clients so far. */
   History soFar() {
     return recorder.history();
   }

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** A watch that asks another replica each time, and goes on where it was. */
+/** A watch that subscribes at another replica each time, and resumes after its last event. */
 final class RovingWatch implements Client {
 
   private static final Duration STEP = Duration.ofMillis(200);
@@ -26,7 +26,7 @@ final class RovingWatch implements Client {
   private long seen;
 
   /**
-   * @param afterTs where it begins
+   * @param afterTs the timestamp after which the watch begins
    */
   RovingWatch(
       ProcessCluster cluster,
@@ -49,7 +49,7 @@ final class RovingWatch implements Client {
     return false;
   }
 
-  /** Goes on up to the last commit that there is. */
+  /** Continues up to the last commit. */
   void finish(long last) {
     long end = System.nanoTime() + PATIENCE_NANOS;
     while (seen < last) {

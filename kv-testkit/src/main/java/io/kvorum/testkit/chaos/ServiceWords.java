@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The locks and the mirror of a {@link ChaosReplica}, which live as long as its process. The first
- * argument of each word is its timeout in milliseconds.
+ * argument of each command is its timeout in milliseconds.
  *
  * <pre>
  *   COUNT key            taken | token count    adds one to a counter, guarded by a lock

@@ -54,7 +54,7 @@ final class Transfers implements Client {
     return replicas.ask("PAY", transfer).equals("paid");
   }
 
-  /** Adds up what all accounts hold. */
+  /** Checks the sum of all accounts. */
   static void check(BasicKv kv) {
     List<KeyValue> found =
         kv.scan(KeyRange.prefix(PREFIX.getBytes(UTF_8)), ACCOUNTS + 1, ReadOptions.linearizable());

@@ -12,16 +12,18 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** Writes large values, finds each whole at any replica, and deletes the oldest ones. */
+/**
+ * Writes large values, checks that each is complete on any replica, and deletes the oldest values.
+ */
 final class Uploads implements Client {
 
   private static final int KEPT = 3;
-  private static final int MOST_BYTES = 8 << 20; // half of them go beside the log
+  private static final int MOST_BYTES = 8 << 20; // half of the values bypass the log
 
-  /* Replicas read what they hold at each start, and these are most of it. */
+  /* Replicas read all their data at each start, and large values are most of that data. */
   private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** One that was acknowledged. */
+  /** An upload that was acknowledged. */
   private record Upload(String key, int length) {
     String words() {
       return key + " " + key.hashCode() + " " + length;
@@ -49,7 +51,7 @@ final class Uploads implements Client {
     }
     lastNanos = System.nanoTime();
     if (kept.size() > KEPT) {
-      // Forgotten before it is asked for: whether it is gone is not known if that fails.
+      // Forget the upload first: if the delete fails, it is not known whether the value is gone.
       byte[] oldest = kept.remove().key().getBytes(UTF_8);
       var unused = replicas.kv().write(List.of(Mutation.delete(oldest)));
       return true;
@@ -67,12 +69,12 @@ final class Uploads implements Client {
     return true;
   }
 
-  /** How many were acknowledged; once its thread has ended. */
+  /** The number of acknowledged uploads; valid once the client's thread has ended. */
   int acknowledged() {
     return acknowledged;
   }
 
-  /** Looks for all that must be there. */
+  /** Checks all values that must exist. */
   void checkAll(Replicas at) {
     kept.forEach(upload -> check(at, upload, false));
   }

@@ -12,7 +12,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The events of one watch, as text, for who waits for them with a bound. */
+/** The events of one watch, as text, for a test that waits for them with a timeout. */
 final class EventQueue implements Flow.Subscriber<CommitEvent> {
 
   private static final long PATIENCE_SECONDS = 30;
@@ -28,12 +28,12 @@ final class EventQueue implements Flow.Subscriber<CommitEvent> {
     this.lastTs = afterTs;
   }
 
-  /** Watches, and asks for so many events. */
+  /** Opens a watch, and requests {@code asked} events. */
   static EventQueue of(ReplicatedKv kv, KeyRange range, long afterTs, long asked) {
     return of(kv.watch(range, afterTs), afterTs, asked);
   }
 
-  /** Subscribes to what begins after a timestamp, and asks for so many events. */
+  /** Subscribes to a watch that begins after a timestamp, and requests {@code asked} events. */
   static EventQueue of(Flow.Publisher<CommitEvent> watch, long afterTs, long asked) {
     EventQueue queue = new EventQueue(asked, afterTs);
     watch.subscribe(queue);

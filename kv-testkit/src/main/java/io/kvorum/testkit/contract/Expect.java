@@ -41,7 +41,7 @@ final class Expect {
     equal(expected, text(kv.get(bytes(key))), key);
   }
 
-  /** The call, or the future it returns, fails with this very type. */
+  /** The call, or the future it returns, fails with exactly this type. */
   static void refused(Class<? extends RuntimeException> type, String what, Runnable call) {
     try {
       call.run();

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** What is promised about values with a time to live. */
+/** The promises about values with a time to live. */
 final class ExpiryPromises {
 
   private static final Duration SHORT = Duration.ofMillis(300);
@@ -69,7 +69,9 @@ final class ExpiryPromises {
     return new ByteArrayInputStream(new byte[length]);
   }
 
-  /** It can be read up to the last timestamp of its life, and at none from then on. */
+  /**
+   * The value can be read up to the last timestamp before its expiry, and at no later timestamp.
+   */
   private static void check(List<ReplicatedKv> replicas, String key, Commit commit) {
     long end = commit.timestamp() + (SHORT.toMillis() << 16);
     for (ReplicatedKv kv : replicas) {

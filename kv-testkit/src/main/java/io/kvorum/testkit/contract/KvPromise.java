@@ -9,25 +9,25 @@ import java.util.List;
  *
  * <p>Example: {@link ReplicatedKvContract}.
  *
- * @param words what is promised
+ * @param words the promise in words
  */
 public record KvPromise(String words, Check check) {
 
-  /** Looks whether a promise is kept. */
+  /** Checks whether a promise is kept. */
   @FunctionalInterface
   public interface Check {
 
     /**
-     * Throws an AssertionError if it is not.
+     * Throws an AssertionError if the promise is broken.
      *
-     * @param replicas the group, each replica at least once; they may hold keys of others, which
-     *     begin otherwise
-     * @param prefix what the keys of this check begin with; nothing does when it starts
+     * @param replicas the group, each replica at least once; they may hold other keys, which have
+     *     other prefixes
+     * @param prefix the prefix of this check's keys; no key has this prefix when the check starts
      */
     void run(List<ReplicatedKv> replicas, String prefix);
   }
 
-  /** Checks it. */
+  /** Checks this promise. */
   public void check(List<ReplicatedKv> replicas, String prefix) {
     check.run(replicas, prefix);
   }

@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What is promised about values that are written and read as streams. */
+/** The promises about values that are written and read as streams. */
 final class LargePromises {
 
   private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -235,7 +235,7 @@ final class LargePromises {
               List<KeyValue> large = transaction.scan(KeyRange.prefix(bytes(prefix + "k")), 1);
               if (runs[0]++ == 0) {
                 GeneratedValue value = new GeneratedValue(1, 2 * MIB);
-                Commit unused = // somebody else writes: a body may not, but through its transaction
+                Commit unused = // another thread writes: a body may write only by its transaction
                     CompletableFuture.supplyAsync(
                             () -> kv.putStream(bytes(prefix + "k"), value.stream()))
                         .join();

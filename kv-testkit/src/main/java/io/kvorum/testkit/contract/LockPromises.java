@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** What is promised about locks, and what else lives as long as a lease. */
+/** The promises about locks, and about all else that lives as long as a lease. */
 final class LockPromises {
 
   private static final Duration LIFE = Duration.ofSeconds(20);
@@ -214,7 +214,7 @@ final class LockPromises {
     equal("host-c", services.get("b"), "that of another process stays");
   }
 
-  /** It is thrown out by hand, which is as if it had expired. */
+  /** The test deletes the lock's key, which has the same effect as an expiry. */
   private static void lost(List<ReplicatedKv> replicas, String prefix) {
     ReplicatedKv kv = replicas.get(0);
     try (Lease lease = Lease.open(kv, SHORT_LIFE)) {
@@ -232,7 +232,7 @@ final class LockPromises {
     }
   }
 
-  /** The next holder asks whether the one before it still holds the lock. */
+  /** The next holder asks whether the previous holder still holds the lock. */
   private static void closedLease(List<ReplicatedKv> replicas, String prefix) {
     try (Lease lease = Lease.open(replicas.get(0), LIFE);
         Lease other = Lease.open(replicas.get(replicas.size() - 1), LIFE)) {

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** What is promised about maps with types. */
+/** The promises about typed maps. */
 final class MapPromises {
 
   private static final int MANY = 2_500; // more than two pages of a stream

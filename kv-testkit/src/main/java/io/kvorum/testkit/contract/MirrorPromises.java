@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** What is promised about mirrors. */
+/** The promises about mirrors. */
 final class MirrorPromises {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -218,7 +218,7 @@ final class MirrorPromises {
     }
   }
 
-  /** The new key comes first in its transaction, when the old one is still there. */
+  /** The new key comes first in its transaction, when the old key is still there. */
   private static void replacements(List<ReplicatedKv> replicas, String prefix) {
     KvMap<String, Long> map = map(replicas.get(0), prefix);
     Commit unused = map.putAll(Map.of("x", 1L, "y", 2L));

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** What is promised about writes whose outcome is unknown. */
+/** The promises about writes whose outcome is unknown. */
 final class OutcomePromises {
 
   private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(60);

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What is promised about reads. */
+/** The promises about reads. */
 final class ReadPromises {
 
   private ReadPromises() {}

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * All that {@link io.kvorum.api.ReplicatedKv} promises and that a working group can show.
+ * All promises of {@link io.kvorum.api.ReplicatedKv} that a working group can show.
  *
  * <pre>{@code
  * for (KvPromise promise : ReplicatedKvContract.promises()) {

@@ -18,9 +18,7 @@ import java.io.ByteArrayInputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * What is promised about several reads of one state, and about reads of a whole range backwards.
- */
+/** The promises about several reads of one state, and about reads of a whole range backwards. */
 final class StatePromises {
 
   private static final int LARGE = 2 << 20;

@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What is promised about updates, counters and sequences. */
+/** The promises about updates, counters and sequences. */
 final class UpdatePromises {
 
   private static final Duration HOUR = Duration.ofHours(1);

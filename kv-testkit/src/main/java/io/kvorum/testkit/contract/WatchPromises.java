@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What is promised about watches. */
+/** The promises about watches. */
 final class WatchPromises {
 
   private WatchPromises() {}

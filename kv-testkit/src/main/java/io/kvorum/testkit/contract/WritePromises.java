@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** What is promised about writes. */
+/** The promises about writes. */
 final class WritePromises {
 
   private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -135,7 +135,7 @@ final class WritePromises {
                 Mutation.put(bytes(prefix + "late"), bytes("v"), late),
                 Mutation.put(bytes(prefix + "soon"), bytes("v"), soon)));
     if (written.timestamp() < soon) {
-      // Judged at the newest commit: until one has reached the time it stays, however long.
+      // Expiry is judged at the newest commit: the value stays until a commit reaches its expiry.
       long end = System.nanoTime() + LONGEST_NANOS;
       while (kv.put(bytes(prefix + "clock"), bytes("1")).timestamp() < soon) {
         that(System.nanoTime() - end < 0, "the time of the log stands still");

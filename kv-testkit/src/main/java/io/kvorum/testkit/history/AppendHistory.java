@@ -16,16 +16,17 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /*
- * Implementation notes. The lists tell in which order their elements were appended. So they tell who
- * came before whom: who appended an element before who appended the next one; who appended before who
- * has read it; who has read a list before who appended what is missing in it. Together with real time
- * these are edges between the calls. A history is strictly serializable if they have no cycle. Real
- * time needs a node for each end of a call, instead of an edge for each pair of calls.
+ * Implementation notes. The lists show the order in which their elements were appended, and so they
+ * order the calls. The appender of an element precedes the appender of the next element. An
+ * appender precedes each call that has read its element. A reader of a list precedes the appenders
+ * of the elements that it did not see. Together with real time these are edges between the calls. A
+ * history is strictly serializable if the edges have no cycle. Real time needs a node for each end
+ * of a call, instead of an edge for each pair of calls.
  */
 
 /**
- * Judges whether transactions that read and append to lists were strictly serializable. Unlike
- * {@link HistoryChecker} it needs no timestamps, so it also judges a store without one order of
+ * Checks whether transactions that read and append to lists were strictly serializable. Unlike
+ * {@link HistoryChecker} it needs no timestamps, so it also checks a store without one order of
  * commits. Each element is appended once only, in a transaction that reads the list first. At the
  * end, read all lists once more: an element that is missing then was lost.
  *
@@ -44,11 +45,11 @@ public final class AppendHistory {
   /**
    * One transaction.
    *
-   * @param client who made it
+   * @param client the client that ran the transaction
    * @param begin before the call, as System.nanoTime
    * @param end after the call
-   * @param reads what it has read, by the names of the lists
-   * @param appends an element for each list that it has appended to
+   * @param reads the lists that the transaction has read, by name
+   * @param appends an element for each list that the transaction has appended to
    */
   public record Call(
       String client,
@@ -81,7 +82,7 @@ public final class AppendHistory {
     return calls.size();
   }
 
-  /** What no strictly serializable store could have done; empty if there is nothing. */
+  /** An anomaly that no strictly serializable store could produce; empty if there is none. */
   public Optional<String> flaw() {
     try {
       new Judgement(List.copyOf(calls)).judge();
@@ -131,7 +132,7 @@ public final class AppendHistory {
       findCycle();
     }
 
-    /* The longest version of each list; every other one must be the begin of it. */
+    /* The longest version of each list; every other version must be a prefix of it. */
     private void findLists() {
       for (Call call : calls) {
         if (call.outcome() == Outcome.OK) {

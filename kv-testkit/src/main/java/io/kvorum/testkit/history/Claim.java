@@ -9,15 +9,16 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Something seen, and the positions of the {@link Timeline} at which its promise allows it to have
- * been seen.
+ * An observation, and the positions of the {@link Timeline} at which the promise of the read allows
+ * it.
  *
- * @param operations who saw it: one call, or all that read at the same timestamp
+ * @param operations the observers: one call, or all calls that read at the same timestamp
  * @param low the first position allowed
  * @param high the last position allowed
- * @param chained whether what was seen by such a call later in real time must be as new
- * @param invokedAt when the first of them was invoked
- * @param completedAt when the first of them was completed
+ * @param chained whether such a call that is later in real time must observe a state at least as
+ *     new
+ * @param invokedAt when the first of the calls was invoked
+ * @param completedAt when the first of the calls was completed
  */
 record Claim(
     List<Operation> operations,
@@ -64,7 +65,7 @@ record Claim(
     return claims;
   }
 
-  /** Whether a change by this write could change what was seen. */
+  /** Whether a change by this write could change the observations. */
   boolean isTouchedBy(Operation write) {
     for (Observation seen : observations) {
       for (Effect effect : write.effects()) {
@@ -131,7 +132,7 @@ record Claim(
         List.of(op), op.observations(), low, high, chained, op.invokedAt(), op.completedAt());
   }
 
-  /* All that read at one timestamp saw one moment, so they are one claim. */
+  /* All calls that read at one timestamp saw one state, so they are one claim. */
   private static Claim snapshot(long timestamp, List<Operation> ops, CommitOrder order) {
     long low = order.positionOf(timestamp);
     long high = low + Timeline.STEP - 1;

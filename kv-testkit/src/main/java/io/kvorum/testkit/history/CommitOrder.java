@@ -17,7 +17,8 @@ final class CommitOrder {
   private final List<Operation> commits;
   private final long[] timestamps;
 
-  // Sorted by the moment on the left; on the right the bound that holds from there.
+  // In each pair, the first array holds sorted times, and the second the bound that holds from each
+  // time.
   private final long[] completions;
   private final long[] newestCompleted;
   private final long[] invocations;
@@ -31,7 +32,7 @@ final class CommitOrder {
     completions = new long[n];
     newestCompleted = new long[n];
     for (int i = 0; i < n; i++) {
-      // A call that nobody saw complete bounds nothing.
+      // A call whose completion was not observed bounds nothing.
       Operation op = commits.get(byCompletion[i]);
       long position = op.outcome() == Outcome.OK ? position(byCompletion[i]) : 0;
       completions[i] = op.completedAt();
@@ -67,13 +68,13 @@ final class CommitOrder {
     return index < 0 || index >= commits.size() ? null : commits.get((int) index);
   }
 
-  /** What was acknowledged before this moment lies at or below this position. */
+  /** Every commit that was acknowledged before this time lies at or below the returned position. */
   long newestCompletedBefore(long moment) {
     int at = lowerBound(completions, moment);
     return at == 0 ? 0 : newestCompleted[at - 1];
   }
 
-  /** What was called after this moment lies at or above this position. */
+  /** Every commit that was invoked after this time lies at or above the returned position. */
   long oldestInvokedAfter(long moment) {
     int at = lowerBound(invocations, moment + 1);
     return at == invocations.length ? Long.MAX_VALUE : oldestInvoked[at];
@@ -88,7 +89,7 @@ final class CommitOrder {
             List.of(commits.get(i), commits.get(i - 1)));
       }
     }
-    Operation earliest = null; // the one that completed first, of those with higher timestamps
+    Operation earliest = null; // the first to complete among the commits with higher timestamps
     for (int i = commits.size() - 1; i >= 0; i--) {
       Operation commit = commits.get(i);
       if (earliest != null && earliest.precedes(commit)) {

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What the doubtful writes could have changed, and from when on. */
+/** The keys that the writes in doubt could have changed, and from which time on. */
 final class DoubtIndex {
 
   private final NavigableMap<String, Long> changedSince = new TreeMap<>();
@@ -35,7 +35,7 @@ final class DoubtIndex {
     }
   }
 
-  /** Whether a doubtful write may have changed what was seen. */
+  /** Whether a doubtful write may have changed the observations of the claim. */
   boolean touches(Claim claim) {
     for (Observation seen : claim.observations()) {
       if (seen instanceof Observation.Point point) {

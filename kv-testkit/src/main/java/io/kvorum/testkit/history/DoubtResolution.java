@@ -7,14 +7,14 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 
-/** Learns from the watches of a history what became of calls whose outcome was unknown. */
+/** Learns from the watches of a history the fate of calls whose outcome was unknown. */
 final class DoubtResolution {
 
   /*
-   * A delivered commit that no acknowledged call made must be that of a doubtful one. The values
-   * that it wrote tell which. If it only deleted, several calls may have been it; then it is kept
-   * as a commit of its own, and those calls stay in doubt: that can hide a delete which happened
-   * twice, but never accuses a store that is right.
+   * A delivered commit that no acknowledged call made must belong to a call in doubt. The written
+   * values identify that call. If the commit only deleted, several calls may match; then the commit
+   * is kept as a commit of its own, and those calls stay in doubt: that can hide a delete which
+   * happened twice, but never accuses a correct store.
    */
 
   private final Set<Long> known = new HashSet<>();
@@ -32,7 +32,7 @@ final class DoubtResolution {
     }
   }
 
-  /** The operations of the history, those that a watch delivered as commits. */
+  /** The operations of the history; a call that a watch has delivered becomes a commit. */
   static List<Operation> of(History history) {
     DoubtResolution resolution = new DoubtResolution(history);
     for (WatchRun watch : history.watches()) {

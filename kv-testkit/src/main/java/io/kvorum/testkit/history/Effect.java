@@ -2,13 +2,13 @@
 package io.kvorum.testkit.history;
 
 /**
- * One change that a call made, if it happened.
+ * One change that a call made, if the call took effect.
  *
  * <p>Example: {@link RecordedCall}.
  */
 public sealed interface Effect {
 
-  /** Whether it may change this key. */
+  /** Whether this effect may change this key. */
   boolean touches(String key);
 
   /** A value was written. */

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What happened: the calls in the order they were invoked, and the watches.
+ * A record of a run: the calls in the order they were invoked, and the watches.
  *
  * <pre>{@code
  * int doubtful = 0;

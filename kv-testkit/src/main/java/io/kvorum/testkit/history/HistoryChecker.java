@@ -8,10 +8,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Judges histories; the package says what is judged. With commit timestamps the cost is that of
- * sorting, plus, for each read, the versions and keys it could have seen while it ran. Calls with
- * an unknown outcome that were seen by somebody need a search; it is bounded, and the verdict then
- * is {@link Verdict.Undecided}.
+ * Checks histories against the rules in the package documentation. With commit timestamps the cost
+ * is that of sorting, plus, for each read, the versions and keys it could have seen while it ran.
+ * Calls with an unknown outcome whose effects were observed need a search. The search is bounded;
+ * if it reaches the bound, the verdict is {@link Verdict.Undecided}.
  *
  * <pre>{@code
  * HistoryRecorder recorder = new HistoryRecorder();
@@ -60,10 +60,10 @@ public final class HistoryChecker {
   }
 
   /**
-   * Judges a history.
+   * Checks a history.
    *
-   * @throws IllegalArgumentException if it has no timestamps and uses what cannot be judged without
-   *     them
+   * @throws IllegalArgumentException if the history has no timestamps and has operations that
+   *     cannot be checked without them
    */
   public static Verdict check(History history) {
     boolean witnessed =

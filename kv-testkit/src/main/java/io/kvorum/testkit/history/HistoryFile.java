@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A history as a text file, one operation or watch a line, so that it can be read, cut and judged
- * again.
+ * A history as a text file, one operation or watch a line, so that it can be read, shortened and
+ * checked again.
  *
  * <pre>
  * file      = "kvorum-history 1" NL *( operation NL | watch NL )
@@ -36,7 +36,7 @@ public final class HistoryFile {
 
   private HistoryFile() {}
 
-  /** Writes the history, over what the file held. */
+  /** Writes the history, and replaces the content of the file. */
   public static void write(History history, Path file) throws IOException {
     try (BufferedWriter out = Files.newBufferedWriter(file, StandardCharsets.US_ASCII)) {
       out.write(HEAD + "\n");
@@ -52,7 +52,8 @@ public final class HistoryFile {
   /**
    * Reads a history.
    *
-   * @throws IOException if the file cannot be read, or is not of the grammar; names the line
+   * @throws IOException if the file cannot be read, or violates the grammar; the message names the
+   *     line
    */
   public static History read(Path file) throws IOException {
     List<Operation> operations = new ArrayList<>();

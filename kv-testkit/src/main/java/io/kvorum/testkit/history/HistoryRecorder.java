@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records what the clients of one process do, on whichever replicas. Thread-safe; a call costs two
+ * Records the calls of the clients of one process, on any replicas. Thread-safe; a call costs two
  * clock reads and no lock that another client holds.
  *
  * <p>Example: {@link HistoryChecker}.
@@ -45,7 +45,7 @@ public final class HistoryRecorder {
     return watch;
   }
 
-  /** What was recorded so far; calls still under way have an unknown outcome. */
+  /** The history so far; calls still under way have an unknown outcome. */
   public History history() {
     List<RecordedCall> running = List.copyOf(open);
     List<Operation> operations = new ArrayList<>(ended);

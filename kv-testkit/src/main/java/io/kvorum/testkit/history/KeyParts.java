@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Divides calls so that no two parts have a key in common: each can be judged on its own. */
+/** Divides calls so that no two parts have a key in common: each part can be checked on its own. */
 final class KeyParts {
 
   private final TreeSet<String> keys;
@@ -39,7 +39,7 @@ final class KeyParts {
     return List.copyOf(result.values());
   }
 
-  /* Makes one part of all keys that the call touches, and gives one of them. */
+  /* Makes one part of all keys that the call touches, and returns one of those keys. */
   private @Nullable String join(Operation call) {
     TreeSet<String> touched = call.keys().collect(Collectors.toCollection(TreeSet::new));
     for (Effect effect : call.effects()) {

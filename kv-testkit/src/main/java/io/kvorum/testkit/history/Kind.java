@@ -2,7 +2,7 @@
 package io.kvorum.testkit.history;
 
 /**
- * What sort of call it was; it only matters for the words of a verdict.
+ * The kind of a call. The kind matters only for the text of a verdict.
  *
  * <p>Example: {@link RecordedCall}.
  */

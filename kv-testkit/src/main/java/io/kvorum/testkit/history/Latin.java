@@ -27,7 +27,7 @@ public final class Latin {
   /**
    * The bytes of this text.
    *
-   * @throws IllegalArgumentException if it has a char above 255
+   * @throws IllegalArgumentException if the text has a char above 255
    */
   public static byte[] bytes(String text) {
     byte[] bytes = text.getBytes(ISO_8859_1);

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges whether a history without timestamps is linearizable, by searching for an order of its
+ * Checks whether a history without timestamps is linearizable, by searching for an order of its
  * calls that a single store could have carried out one after the other.
  */
 final class LinearizationSearch {
@@ -67,7 +67,7 @@ final class LinearizationSearch {
         events.add(call.itsReturn);
       }
     }
-    // A return and a call at the same moment are concurrent: the call comes first.
+    // A return and a call at the same time are concurrent: the call comes first.
     events.sort(Comparator.comparingLong(this::moment).thenComparing(e -> e.isReturn));
     Event last = head;
     for (Event event : events) {
@@ -162,7 +162,7 @@ final class LinearizationSearch {
         involved);
   }
 
-  /* What the store holds after the call; null: the call could not have seen what it saw. */
+  /* The state after the call; null if the call's observations contradict the given state. */
   private static @Nullable Map<String, String> apply(Operation call, Map<String, String> store) {
     TreeMap<String, String> sorted = null;
     for (Observation seen : call.observations()) {

@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something a call saw of the store.
+ * The data that a call has read from the store.
  *
  * <p>Example: {@link RecordedCall}.
  */
 public sealed interface Observation {
 
-  /** Whether a change of this key could change what was seen. */
+  /** Whether a change of this key could change this observation. */
   boolean covers(String key);
 
   /**
@@ -33,7 +33,7 @@ public sealed interface Observation {
    * @param end null: to the last key
    * @param limit how many entries were asked for
    * @param descending from the last key down
-   * @param entries what was seen, in the order it came
+   * @param entries the entries that were read, in the order of their arrival
    */
   record Range(
       @Nullable String start,

@@ -5,23 +5,23 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * One call of one client: what it saw, and what it changed.
+ * One call of one client: its observations and its changes.
  *
  * <p>Example: {@link History}.
  *
- * @param client who called
- * @param kind what sort of call it was
+ * @param client the client that made the call
+ * @param kind the kind of the call
  * @param invokedAt {@link System#nanoTime} just before the call
- * @param completedAt the same just after it, or when the caller gave up waiting
- * @param outcome how it ended; what a refused or unknown call saw is not judged, unless it is a
- *     transaction with a {@code readTs}
- * @param promise what its reads promised
- * @param readTs the timestamp it read at, {@link #NO_TIMESTAMP} if not known
+ * @param completedAt the same clock just after the call, or when the caller gave up waiting
+ * @param outcome how the call ended; the observations of a refused or unknown call are not checked,
+ *     unless the call is a transaction with a {@code readTs}
+ * @param promise the promise of the call's reads
+ * @param readTs the timestamp that the call read at, {@link #NO_TIMESTAMP} if not known
  * @param commitTs the timestamp of its changes, {@link #NO_TIMESTAMP} if not known or there are
  *     none
- * @param observations what it saw; of a transaction, only what it read of the store, not what it
- *     read back of its own writes
- * @param effects its changes, in their order: the last one of a key wins
+ * @param observations the data that the call has read; for a transaction, only reads of the store,
+ *     not reads of its own writes
+ * @param effects its changes, in their order: the last change of a key wins
  */
 public record Operation(
     String client,
@@ -47,18 +47,20 @@ public record Operation(
     effects = List.copyOf(effects);
   }
 
-  /** Whether it certainly changed something: it was acknowledged, or its timestamp was seen. */
+  /**
+   * Whether the call certainly changed something: it was acknowledged, or its timestamp was seen.
+   */
   boolean isCommitted() {
     return !effects.isEmpty()
         && (outcome == Outcome.OK || (outcome == Outcome.UNKNOWN && commitTs != NO_TIMESTAMP));
   }
 
-  /** Whether it may have changed something, and nobody knows. */
+  /** Whether the call may have changed something, and its outcome is unknown. */
   boolean isDoubtful() {
     return outcome == Outcome.UNKNOWN && commitTs == NO_TIMESTAMP && !effects.isEmpty();
   }
 
-  /** Whether it certainly ended before the other one began. */
+  /** Whether this call certainly ended before the other call began. */
   boolean precedes(Operation other) {
     return outcome != Outcome.UNKNOWN && completedAt < other.invokedAt;
   }
@@ -71,7 +73,7 @@ public record Operation(
     return effects.stream().anyMatch(effect -> !(effect instanceof Effect.Put));
   }
 
-  /** Every key it names, seen or changed. */
+  /** Every key that the call has read or changed. */
   Stream<String> keys() {
     return Stream.concat(
         effects.stream()
@@ -90,7 +92,7 @@ public record Operation(
                         : ((Observation.Range) seen).entries().stream().map(e -> e.key())));
   }
 
-  /** The same as a commit whose timestamp has become known. */
+  /** This call as a commit whose timestamp has become known. */
   Operation committedAt(long timestamp) {
     return new Operation(
         client,

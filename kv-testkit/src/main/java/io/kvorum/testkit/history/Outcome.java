@@ -7,10 +7,10 @@ package io.kvorum.testkit.history;
  * <p>Example: {@link History}.
  */
 public enum Outcome {
-  /** It was acknowledged: it happened, between its invocation and its completion. */
+  /** The call was acknowledged: it took effect between its invocation and its completion. */
   OK,
-  /** It certainly did not happen and never will. */
+  /** The call certainly did not take effect and never will. */
   REFUSED,
-  /** It happened once, at any time after its invocation, or never will. */
+  /** The call takes effect once, at any time after its invocation, or never. */
   UNKNOWN
 }

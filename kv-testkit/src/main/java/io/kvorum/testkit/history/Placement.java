@@ -19,21 +19,22 @@ final class Placement {
 
   /*
    * Without doubtful writes this is a greedy pass: claims are taken in the order of their
-   * invocation, each is given the first position that shows what it saw and is no older than what
-   * claims completed before it were given. By induction no order gives any claim an earlier
-   * position, so a claim that finds none below its upper bound shows that there is no order at all.
+   * invocation, each is given the first position that matches its observations and is not below the
+   * positions of the claims that completed before it. By induction no order gives any claim an
+   * earlier position, so a claim that finds none below its upper bound shows that there is no order
+   * at all.
    *
-   * A doubtful write is only put in when a claim is stuck that it touches: if nobody can tell that
-   * it happened, it may as well not have. It is tried at the latest position first and then
-   * backwards, because writes and claims that contradict it are those that need it earlier. That
-   * part is a search with backtracking, exponential in the number of doubtful writes that
-   * influence each other; it is given up after a number of steps.
+   * A doubtful write is inserted only when it touches a claim that is stuck: a write that no call
+   * observed may as well not have happened. The write is tried at the latest position first and
+   * then backwards, because writes and claims that contradict the write need it at an earlier
+   * position. This phase is a search with backtracking, exponential in the number of doubtful
+   * writes that influence each other; the search is abandoned after a number of steps.
    */
 
   /** How often a claim is given a position, all in all, before the search is given up. */
   private static final long STEPS = 20_000_000;
 
-  /** What it costs to try a position for a doubtful write. */
+  /** The cost of trying one position for a doubtful write. */
   private static final long INSERTION = 20;
 
   private record Doubt(Operation write, long position) {}
@@ -64,9 +65,9 @@ final class Placement {
   }
 
   /**
-   * What a search found.
+   * The result of a search.
    *
-   * @param decided false: it took too long
+   * @param decided false if the search took too long
    * @param stuck the claim that fits nowhere; null: all fit
    * @param earlier a claim completed before the stuck one that saw something as new or newer; null:
    *     none, or it does not matter
@@ -106,7 +107,7 @@ final class Placement {
     return false;
   }
 
-  /* A doubtful transaction, put in where it could not have read what it read, as a claim. */
+  /* The claim of a doubtful transaction that was inserted where its reads do not match. */
   private @Nullable Claim misplacedDoubt() {
     for (Doubt doubt : inserted) {
       Operation write = doubt.write();
@@ -160,7 +161,7 @@ final class Placement {
         || (!onePart && (write.deletes() || claim.sawValueOf(write)));
   }
 
-  /* From this claim on; the first that finds no position, or the number of claims. */
+  /* Places the claims from this index on. Returns the first that fails, or the number of claims. */
   private int place(int from) {
     PriorityQueue<long[]> running = new PriorityQueue<>(Comparator.comparingLong(c -> c[0]));
     for (int i = 0; i < from; i++) {
@@ -218,7 +219,7 @@ final class Placement {
     return high;
   }
 
-  /* Everything completed before the write began is at or below this. */
+  /* Every call that completed before the write began lies at or below the returned position. */
   private long lowest(Operation write) {
     long low = order.newestCompletedBefore(write.invokedAt());
     int until = firstOpenAt(write.invokedAt());
@@ -228,7 +229,7 @@ final class Placement {
     return low;
   }
 
-  /* The first claim that is not completed before this moment: later ones can see the write. */
+  /* The first claim that is not completed before this time: later claims can see the write. */
   private int firstOpenAt(long moment) {
     for (int i = 0; i < claims.size(); i++) {
       if (claims.get(i).completedAt() >= moment) {
@@ -238,7 +239,7 @@ final class Placement {
     return claims.size();
   }
 
-  /* Those that could explain the claim, the likeliest first. */
+  /* The doubtful writes that could explain the claim, the likeliest first. */
   private List<Operation> candidates(Claim claim) {
     List<Operation> seen = new ArrayList<>();
     List<Operation> touching = new ArrayList<>();
@@ -279,7 +280,9 @@ final class Placement {
     return order.commits().size() * Timeline.STEP + Timeline.STEP - 1;
   }
 
-  /* The last position below this one that a write occupies, known or doubtful; 0: none. */
+  /*
+   * The last position below the given position that a write occupies, known or doubtful; 0: none.
+   */
   private long neighbourBelow(long position) {
     long commit = (position - 1) / Timeline.STEP * Timeline.STEP;
     Long doubt = taken.lower(position);

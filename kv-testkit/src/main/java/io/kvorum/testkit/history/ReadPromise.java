@@ -4,28 +4,32 @@ package io.kvorum.testkit.history;
 import io.kvorum.api.ReadOptions;
 
 /**
- * What a read promised about the moment it shows; each is judged by its own.
+ * The promise of a read about the state that it shows. Each read is checked against its own
+ * promise.
  *
  * <p>Example: {@link RecordedCall}.
  */
 public sealed interface ReadPromise {
 
-  /** Shows everything acknowledged before it began, on any replica. Also what a lease promises. */
+  /**
+   * Shows every write that any replica acknowledged before the read began. A leader-lease read
+   * makes the same promise.
+   */
   record Linearizable() implements ReadPromise {}
 
   /** Shows at least the commits up to the timestamp. */
   record AtLeast(long timestamp) implements ReadPromise {}
 
   /**
-   * Shows exactly the commits up to the timestamp, whenever and wherever it is asked: no later
-   * commit may land at or below it.
+   * Shows exactly the commits up to the timestamp, at any time and on any replica: no later commit
+   * may land at or below the timestamp.
    */
   record At(long timestamp) implements ReadPromise {}
 
-  /** Shows a moment that was the present at most so long before the read began. */
+  /** Shows a state that was current at most {@code maxAgeNanos} before the read began. */
   record Stale(long maxAgeNanos) implements ReadPromise {}
 
-  /** What a read with these options promises. */
+  /** The promise of a read with these options. */
   static ReadPromise of(ReadOptions options) {
     if (options instanceof ReadOptions.AtLeast read) {
       return new AtLeast(read.commitTs());

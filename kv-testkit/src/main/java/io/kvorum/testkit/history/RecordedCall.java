@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A call under way. The client tells what it sees and changes, and then, once, how the call ended.
- * What was not ended when the history is taken has an unknown outcome. Thread-safe.
+ * A call under way. The client reports the call's observations and changes, and then, once, how the
+ * call ended. A call that has not ended when the history is taken has an unknown outcome.
+ * Thread-safe.
  *
  * <pre>{@code
  * String name = Latin.text(key); // histories are text, one char a byte
@@ -42,40 +43,43 @@ public final class RecordedCall {
     this.invokedAt = invokedAt;
   }
 
-  /** It will make this change, after those told before; tell it before the store is asked to. */
+  /**
+   * Records a change, after the changes recorded so far. Call this before the change is sent to the
+   * store.
+   */
   public synchronized RecordedCall changes(Effect effect) {
     effects.add(effect);
     return this;
   }
 
-  /** It saw this. */
+  /** Records an observation. */
   public synchronized RecordedCall saw(Observation observation) {
     observations.add(observation);
     return this;
   }
 
-  /** It reads at this timestamp. */
+  /** Records the read timestamp. */
   public synchronized RecordedCall readsAt(long timestamp) {
     readTs = timestamp;
     return this;
   }
 
-  /** It was acknowledged, just now. */
+  /** Records that the call was acknowledged just now. */
   public void ok() {
     end(Outcome.OK, NO_TIMESTAMP);
   }
 
-  /** It was acknowledged, just now, as a commit at this timestamp. */
+  /** Records that the call was acknowledged just now, as a commit at this timestamp. */
   public void ok(long commitTs) {
     end(Outcome.OK, commitTs);
   }
 
-  /** It certainly did not happen and never will. */
+  /** Records that the call certainly did not take effect and never will. */
   public void refused() {
     end(Outcome.REFUSED, NO_TIMESTAMP);
   }
 
-  /** It may have happened, or may yet. */
+  /** Records that the call may have taken effect, or may yet. */
   public void unknown() {
     end(Outcome.UNKNOWN, NO_TIMESTAMP);
   }

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch under way; goes on through its reconnections. Thread-safe.
+ * A watch under way, which continues across reconnections. Thread-safe.
  *
  * <pre>{@code
  * RecordedWatch watch = recorder.watch("w1", null, null, afterTs);
@@ -36,15 +36,16 @@ public final class RecordedWatch {
     this.afterTs = afterTs;
   }
 
-  /** It delivered this commit, just now. */
+  /** Records that the watch delivered this commit just now. */
   public synchronized void delivered(long commitTs, List<Effect> effects) {
     events.add(new WatchRun.Event(System.nanoTime(), commitTs, effects));
   }
 
   /**
-   * It delivered this event, just now.
+   * Records that the watch delivered this event just now.
    *
-   * @throws IllegalArgumentException if it holds a large value, which a history does not model
+   * @throws IllegalArgumentException if the event holds a large value, which a history does not
+   *     model
    */
   public void delivered(CommitEvent event) {
     delivered(event.commitTs(), event.changes().stream().map(RecordedWatch::effect).toList());
@@ -61,7 +62,7 @@ public final class RecordedWatch {
     return new Effect.DeletePrefix(Latin.text(((Change.DeletePrefix) change).prefix()));
   }
 
-  /** It has delivered everything up to this timestamp, or says so. */
+  /** Records that the watch has delivered everything up to this timestamp, or claims to have. */
   public synchronized void completeThrough(long timestamp) {
     throughTs = Math.max(throughTs, timestamp);
   }

@@ -31,7 +31,8 @@ public final class RecordingKv {
   private final Supplier<? extends BasicKv> replica;
 
   /**
-   * @param client its name; a client makes one call at a time, so give each thread its own
+   * @param client the name of the client; a client makes one call at a time, so give each thread
+   *     its own client
    * @param replica gives the replica for the next call
    */
   public RecordingKv(HistoryRecorder recorder, String client, Supplier<? extends BasicKv> replica) {
@@ -81,7 +82,7 @@ public final class RecordingKv {
       call.saw(point(key, value)).ok();
       return value;
     } catch (RuntimeException e) {
-      call.refused(); // a read that failed has no effect and tells nothing
+      call.refused(); // a failed read has no effect and observes nothing
       throw e;
     }
   }
@@ -150,7 +151,7 @@ public final class RecordingKv {
         | InvalidArgumentException
         | WriteConflictException
         | KeyLockedException e) {
-      call.refused(); // these promise that nothing was committed
+      call.refused(); // these errors promise that nothing was committed
       throw e;
     } catch (RuntimeException e) {
       call.unknown();

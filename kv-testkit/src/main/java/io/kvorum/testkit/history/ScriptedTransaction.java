@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transaction as data, so that it can be sent to another process: first it reads, then it writes.
- * What it read decides nothing of what it writes, but must hold when it commits all the same.
+ * The writes do not depend on the reads, but the reads must still be valid at the commit.
  *
  * <pre>{@code
  * ScriptedTransaction transaction =
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * ScriptedTransaction.Run run = client.transact(transaction); // recorded, to be judged
  * }</pre>
  *
- * @param reads keys that it reads one by one
- * @param scans ranges that it scans after that
- * @param writes what it writes after that
+ * @param reads the keys to read one by one
+ * @param scans the ranges to scan after the reads
+ * @param writes the mutations to write after the scans
  */
 public record ScriptedTransaction(List<byte[]> reads, List<Scan> scans, List<Mutation> writes) {
 
@@ -41,12 +41,12 @@ public record ScriptedTransaction(List<byte[]> reads, List<Scan> scans, List<Mut
   public record Scan(KeyRange range, int limit) {}
 
   /**
-   * What it saw in the run that was committed.
+   * The reads of the run that was committed.
    *
-   * @param readTs the timestamp that it read at
+   * @param readTs the timestamp that the transaction read at
    * @param values of the keys, in their order; null where there was none
-   * @param scans what each scan found
-   * @param commit null if it wrote nothing
+   * @param scans the entries that each scan found
+   * @param commit null if the transaction wrote nothing
    */
   public record Run(
       long readTs,
@@ -54,7 +54,7 @@ public record ScriptedTransaction(List<byte[]> reads, List<Scan> scans, List<Mut
       List<List<KeyValue>> scans,
       @Nullable Commit commit) {}
 
-  /** Runs it, and throws as {@link ReplicatedKv#transact}. */
+  /** Runs this transaction, and throws as {@link ReplicatedKv#transact}. */
   public Run on(ReplicatedKv kv) {
     AtomicReference<Commit> commit = new AtomicReference<>();
     Run seen =

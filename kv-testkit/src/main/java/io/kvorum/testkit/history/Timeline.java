@@ -12,9 +12,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store would hold at every moment if the writes happened in a given order. Moments are
- * positions: the n-th commit, counted from 1, is at {@code n * STEP}, and the gaps between are for
- * writes whose timestamp is not known. At 0 the store is empty.
+ * The states that a store would pass through if the writes happened in a given order. Each state
+ * has a position: the n-th commit, counted from 1, is at {@code n * STEP}, and the gaps between are
+ * for writes whose timestamp is not known. At 0 the store is empty.
  */
 final class Timeline {
 
@@ -22,9 +22,9 @@ final class Timeline {
   static final long STEP = 1L << 32;
 
   /**
-   * What a write left at a key.
+   * The version that a write left at a key.
    *
-   * @param value null: it deleted the key
+   * @param value null: the write deleted the key
    */
   record Version(@Nullable String value, Operation writer) {}
 
@@ -37,7 +37,7 @@ final class Timeline {
     keys.forEach(key -> versions.put(key, new TreeMap<>()));
   }
 
-  /** Puts a write's changes at a position, over which nothing else is. */
+  /** Inserts a write's changes at a position that no other write occupies. */
   void insert(Operation write, long position) {
     for (Effect effect : write.effects()) {
       if (effect instanceof Effect.Put put) {
@@ -87,7 +87,7 @@ final class Timeline {
         : Collections.unmodifiableNavigableMap(ofKey);
   }
 
-  /** What a scan of the range would return at a position. */
+  /** The entries that a scan of the range would return at a position. */
   List<Observation.Entry> scanAt(Observation.Range range, long position) {
     List<Observation.Entry> found = new ArrayList<>();
     NavigableMap<String, NavigableMap<Long, Version>> keys = within(range.start(), range.end());
@@ -104,7 +104,7 @@ final class Timeline {
     return found;
   }
 
-  /** The first position in {@code [low, high]} at which all of this could be seen; -1: none. */
+  /** The first position in {@code [low, high]} at which all the observations match; -1: none. */
   long firstMatch(List<Observation> observations, long low, long high) {
     if (low > high) {
       return -1;
@@ -120,7 +120,7 @@ final class Timeline {
     return -1;
   }
 
-  /** Whether all of this could be seen at the position. */
+  /** Whether all the observations match the state at the position. */
   boolean matches(List<Observation> observations, long position) {
     for (Observation seen : observations) {
       if (seen instanceof Observation.Point point) {
@@ -167,7 +167,7 @@ final class Timeline {
   }
 
   private NavigableMap<String, NavigableMap<Long, Version>> withPrefix(String prefix) {
-    // No key has a char above 255, so this is behind the last one with the prefix.
+    // No key has a char above 255, so this is behind the last key with the prefix.
     return versions.subMap(prefix, true, prefix + Character.MAX_VALUE, false);
   }
 

@@ -4,7 +4,7 @@ package io.kvorum.testkit.history;
 import java.util.List;
 
 /**
- * What a {@link HistoryChecker} found.
+ * The result of a {@link HistoryChecker}.
  *
  * <p>Example: {@link HistoryChecker}.
  */
@@ -20,17 +20,18 @@ public sealed interface Verdict {
   }
 
   /**
-   * A correct store could have answered so.
+   * A correct store could have given these responses.
    *
-   * @param judged operations and watches that were judged
+   * @param judged the number of operations and watches that were checked
    */
   record Valid(int judged) implements Verdict {}
 
   /**
-   * No correct store could have answered so.
+   * No correct store could have given these responses.
    *
    * @param words the first promise that was broken
-   * @param operations those that show it, the one that broke first
+   * @param operations the operations that show the violation, beginning with the operation that
+   *     broke the promise
    */
   record Violation(String words, List<Operation> operations) implements Verdict {
     public Violation {

@@ -7,9 +7,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a watch with the commits it should have delivered: each that changes something in its
- * range, once, in order, whole, and not before it was called. A commit that changes nothing (it
- * deletes what does not exist) may be left out.
+ * Compares a watch with the commits it should have delivered: each commit that changes something in
+ * its range, once, in order, complete, and not before the commit was invoked. A commit that changes
+ * nothing (it deletes what does not exist) may be left out.
  */
 final class WatchJudge {
 
@@ -23,7 +23,7 @@ final class WatchJudge {
     this.timeline = timeline;
   }
 
-  /** What is wrong with it; null: nothing. */
+  /** The violation of the watch; null if there is none. */
   @Nullable Verdict violation() {
     Verdict disorder = disorder();
     if (disorder != null) {

@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one watch delivered, through all its reconnections.
+ * The events that one watch delivered, across all its reconnections.
  *
  * <p>Example: {@link History}.
  *
  * @param start the first key watched; null: from the first key
- * @param end the key after the last one watched; null: to the last key
+ * @param end the key after the last watched key; null: to the last key
  * @param afterTs commits above this timestamp were asked for
  * @param throughTs up to this timestamp everything must have been delivered; {@link
  *     Operation#NO_TIMESTAMP}: up to the last event
@@ -43,7 +43,7 @@ public record WatchRun(
     return (start == null || start.compareTo(key) <= 0) && (end == null || key.compareTo(end) < 0);
   }
 
-  /** The last timestamp up to which it must be complete. */
+  /** The last timestamp up to which the watch must be complete. */
   long completeThrough() {
     return throughTs != Operation.NO_TIMESTAMP
         ? throughTs

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Says in words what is wrong with a claim, and finds the operations that show it. */
+/** Describes the violation of a claim, and finds the operations that show it. */
 final class Words {
 
   private static final int SHOWN = 40;

@@ -14,9 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How a child says what it has promised. When {@link #record} returns in a recorded child, the
- * acknowledgement is in the record, after everything the calling thread did before; in a child that
- * was given a file, it is in the file and outlives the child. All threads.
+ * Lets a child process record the writes that it has acknowledged. When {@link #record} returns in
+ * a recorded child, the acknowledgement is in the record, after everything the calling thread did
+ * before; in a child that was given a file, the acknowledgement is in the file and outlives the
+ * child. Thread-safe.
  *
  * <pre>{@code
  * try (FileChannel file = open(root.resolve("b.tmp"))) {
@@ -44,12 +45,12 @@ public final class Acknowledgements implements AutoCloseable {
     this.recorded = recorded;
   }
 
-  /** Has the process that will be started acknowledge into a file. */
+  /** Makes the process that will be started write its acknowledgements to a file. */
   static void into(ProcessBuilder process, Path file) {
     process.environment().put(FILE_ENVIRONMENT, file.toString());
   }
 
-  /** What was acknowledged into a file, in order; one that was cut short is left out. */
+  /** The acknowledgements in a file, in order; a truncated acknowledgement is left out. */
   public static List<byte[]> read(Path file) throws IOException {
     List<byte[]> all = new ArrayList<>();
     ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(file));
@@ -78,7 +79,8 @@ public final class Acknowledgements implements AutoCloseable {
   }
 
   /**
-   * Opens them in a child that {@link Recorder#prepare} has prepared or that was given a file.
+   * Opens the acknowledgements in a child that {@link Recorder#prepare} has prepared or that was
+   * given a file.
    *
    * @throws IllegalStateException in any other process
    */

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A JVM started by a test, with the class path of this one. Its standard output and error go to one
+ * A JVM started by a test, with the class path of this JVM. Its standard output and error go to one
  * file; its temporary folder is its own, because a killed JVM leaves native libraries behind there.
- * {@link #close} kills it if it still runs and deletes that folder. One thread.
+ * {@link #close} kills the child if it still runs and deletes that folder. One thread.
  *
  * <pre>{@code
  * try (ChildJvm child = ChildJvm.startRecorded(main, all, root, log)) {
@@ -45,7 +45,7 @@ public final class ChildJvm implements AutoCloseable {
     return start(main, arguments, HEAP_MEBIBYTES);
   }
 
-  /** A child that is not recorded, with so large a heap. */
+  /** A child that is not recorded, with a heap of the given size. */
   public static ChildJvm start(Class<?> main, List<String> arguments, int heapMebibytes)
       throws IOException {
     return start(main, arguments, heapMebibytes, List.of(), process -> {});
@@ -106,10 +106,10 @@ public final class ChildJvm implements AutoCloseable {
   }
 
   /**
-   * Waits for the end.
+   * Waits until the child ends.
    *
-   * @throws IllegalStateException if it runs longer than {@code limit} (it is killed then) or ends
-   *     with a status other than 0; the message holds its output
+   * @throws IllegalStateException if the child runs longer than {@code limit} (it is killed then)
+   *     or ends with a status other than 0; the message holds its output
    */
   public void awaitSuccess(Duration limit) throws InterruptedException {
     int status = await(limit);
@@ -119,10 +119,10 @@ public final class ChildJvm implements AutoCloseable {
   }
 
   /**
-   * Waits for the end and returns the status.
+   * Waits until the child ends, and returns its status.
    *
-   * @throws IllegalStateException if it runs longer than {@code limit} (it is killed then); the
-   *     message holds its output
+   * @throws IllegalStateException if the child runs longer than {@code limit} (it is killed then);
+   *     the message holds its output
    */
   public int await(Duration limit) throws InterruptedException {
     if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -132,7 +132,7 @@ public final class ChildJvm implements AutoCloseable {
     return process.exitValue();
   }
 
-  /** Kills it with SIGKILL and waits until it is gone. */
+  /** Kills the child with SIGKILL and waits until it is gone. */
   public void kill() throws InterruptedException {
     process.destroyForcibly();
     if (!process.waitFor(KILL_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -140,12 +140,12 @@ public final class ChildJvm implements AutoCloseable {
     }
   }
 
-  /** Whether it still runs. */
+  /** Whether the child still runs. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /** What it has printed so far. */
+  /** The output of the child so far. */
   public String output() {
     try {
       return Files.readString(output);
@@ -168,7 +168,7 @@ public final class ChildJvm implements AutoCloseable {
     }
   }
 
-  /** What is done to the process before it starts. */
+  /** An action that prepares the process before it starts. */
   private interface Preparation {
     void prepare(ProcessBuilder process) throws IOException;
   }

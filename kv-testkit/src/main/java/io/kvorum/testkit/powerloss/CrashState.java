@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The watched directory as a power loss at one place of a run could have left it. Immutable; all
- * threads.
+ * The watched directory as a power loss at one point of a run could have left it. Immutable and
+ * thread-safe.
  *
  * <p>Example: {@link RecordedRun}.
  */
@@ -56,14 +56,17 @@ public final class CrashState {
     return lost;
   }
 
-  /** What the child had acknowledged before the crash, in order. The arrays are shared: read. */
+  /**
+   * The acknowledgements of the child before the crash, in order. The arrays are shared: do not
+   * change them.
+   */
   public List<byte[]> acknowledged() {
     return acknowledged;
   }
 
   /**
-   * How many bytes of returned writes to files that had a name at the crash are not found in it.
-   * Above 0: something that was not synced was really lost.
+   * The number of bytes that completed writes had put into files that had a name at the crash, and
+   * that are missing from this state. A result above 0 means that unsynced data was really lost.
    */
   public long lostBytes() {
     return lostBytes;

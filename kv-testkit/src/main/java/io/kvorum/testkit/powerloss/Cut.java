@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * What one crash keeps: for each change, yes or no. Every choice is an event index, its moment:
- * what is durable is kept, and of the rest what came before the moment. Immutable after
- * construction.
+ * Decides for each change whether it survives one crash. Every choice is an event index, called its
+ * moment: durable changes survive, and so do other changes that came before the moment. Immutable
+ * after construction.
  */
 final class Cut {
 
@@ -97,7 +97,7 @@ final class Cut {
     return survivors == Survivors.PAGES ? momentOf(number(file), page) : moment;
   }
 
-  /** How many bytes of a write that is not kept are found all the same: a torn write. */
+  /** How many bytes of a write that does not survive are found nevertheless: a torn write. */
   int tornBytes(Node.Change change) {
     boolean last = survivors == Survivors.PREFIX && change.at() == moment;
     return last ? (int) (torn * change.bytes().length) : 0;
@@ -113,7 +113,7 @@ final class Cut {
 
   /*
    * A moment of its own, from a mixed hash (SplitMix64's finalizer) instead of a random stream, so
-   * that it does not depend on the order of the questions. Half of the moments are spread over the
+   * that it does not depend on the order of the calls. Half of the moments are spread over the
    * whole run, a quarter each are "never written back" and "written back just before the crash".
    */
   private int momentOf(int number, long page) {

@@ -12,7 +12,8 @@ public enum DirectoryModel {
   /**
    * ext4 and XFS: one journal for the whole file system, so an fsync of any file or directory
    * carries every change of entries and every truncation made before it. An fdatasync does so only
-   * up to the last change of the file's own size, since it need not touch the journal otherwise.
+   * up to the last change of the file's own size, since fdatasync need not touch the journal
+   * otherwise.
    */
   ORDERED
 }

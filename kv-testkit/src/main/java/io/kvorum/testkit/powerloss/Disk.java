@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. The file system lies in an image on a tmpfs, mounted through a loop device
- * in the mount namespace of a shell that this process keeps. All of it vanishes with the shell, so
- * nothing is left behind however this process ends. The shutdown is the kernel's own: from the
- * ioctl on nothing reaches the image, not even the journal, and every call fails.
+ * in the mount namespace of a shell that this process keeps. The image and the mount vanish with
+ * the shell, so nothing is left behind however this process ends. The kernel performs the shutdown:
+ * from the ioctl on nothing reaches the image, not even the journal, and every call fails.
  */
 
 /**
- * A real ext4 that can lose its power while processes write to it: what they did not fsync is lost
- * as the kernel loses it. Needs root. One thread.
+ * A real ext4 that can lose its power while processes write to it: data that was not fsynced is
+ * lost as the kernel loses it. Needs root. One thread.
  *
- * <p>Only what was acknowledged before {@link #losePower} counts as promised: a sync that is under
- * way at that moment may report success and be lost.
+ * <p>Only writes that were acknowledged before {@link #losePower} count as promised: a sync that is
+ * under way at that time may report success and be lost.
  *
  * <pre>{@code
  * try (ChildJvm child = ChildJvm.startInside(disk, player, arguments, acks)) {
@@ -68,7 +68,7 @@ public final class Disk implements AutoCloseable {
     reader.start();
   }
 
-  /** Why there can be none here, in one line; empty when there can. */
+  /** Why no such disk can be created here, in one line; empty if it can. */
   public static Optional<String> unavailableReason() {
     if (!"root".equals(System.getProperty("user.name"))) {
       return Optional.of("a file system is only shut down by root");
@@ -107,22 +107,25 @@ public final class Disk implements AutoCloseable {
     }
   }
 
-  /** Where it is mounted, for processes that were started with {@link #inside}. */
+  /** The mount point, for processes that were started with {@link #inside}. */
   public Path root() {
     return folder.resolve("disk");
   }
 
-  /** What goes in front of the command of a process that is to see it. */
+  /** The command prefix for a process that must see this disk. */
   public List<String> inside() {
     return List.of("nsenter", "-m", "-t", Long.toString(shell.pid()), "--");
   }
 
-  /** Shuts it down. Whoever uses it gets errors from now on, and must end before it is mounted. */
+  /**
+   * Shuts the file system down. Processes that use it get errors from now on, and must end before
+   * it is mounted again.
+   */
   public void losePower() throws IOException {
     run(SHUTDOWN + root());
   }
 
-  /** Mounts what is left, which replays the journal. Nobody may use it meanwhile. */
+  /** Mounts the file system again, which replays the journal. No process may use it meanwhile. */
   public void restorePower() throws IOException {
     run("umount " + root());
     mount();
@@ -183,7 +186,7 @@ public final class Disk implements AutoCloseable {
     }
   }
 
-  /* mkfs is in a folder that is not on everybody's path. */
+  /* mkfs is in a folder that is not on every user's path. */
   private static Optional<String> find(String tool) {
     String path = Optional.ofNullable(System.getenv("PATH")).orElse("");
     return Stream.of((path + ":/usr/sbin:/sbin").split(File.pathSeparator, -1))

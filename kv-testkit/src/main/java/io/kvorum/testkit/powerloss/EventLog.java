@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the log that {@code recorder.c} wrote; the grammar stands at its head. */
+/** Reads the log that {@code recorder.c} wrote; the grammar is at the head of that file. */
 final class EventLog {
 
   private static final int HEADER_BYTES = 40;
@@ -19,7 +19,7 @@ final class EventLog {
 
   private EventLog() {}
 
-  /** All whole events; a cut last one is left out, because its call never returned. */
+  /** All complete events. A truncated last event is left out, because its call never returned. */
   static List<Event> read(Path log) throws IOException {
     List<Event> events = new ArrayList<>();
     try (FileChannel channel = FileChannel.open(log, StandardOpenOption.READ)) {
@@ -35,7 +35,10 @@ final class EventLog {
     return events;
   }
 
-  /** The event at the position of a buffer; null, and the position stays, unless it is whole. */
+  /**
+   * The event at the position of a buffer. If the event is incomplete, returns null and leaves the
+   * position unchanged.
+   */
   static @Nullable Event next(ByteBuffer in) throws IOException {
     int start = in.position();
     if (in.remaining() < HEADER_BYTES) {

@@ -33,7 +33,7 @@ final class History {
   /**
    * Sorts the events.
    *
-   * @param deaf the files, by the path they were created under, whose syncs keep nothing
+   * @param deaf the files, by the path they were created under, whose syncs are ignored
    */
   History(List<Event> events, Predicate<String> deaf) throws IOException {
     this.deaf = deaf;

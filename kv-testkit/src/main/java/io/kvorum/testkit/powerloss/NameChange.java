@@ -8,10 +8,12 @@ import org.jspecify.annotations.Nullable;
  * One atomic change of directory entries.
  *
  * @param at index of the event
- * @param entries what it sets, one or two
+ * @param entries the one or two entries that the change sets
  */
 record NameChange(int at, List<Entry> entries) {
 
-  /** A name of a directory and what it leads to from now on; null: it is gone. */
+  /**
+   * A name in a directory and the node that it refers to from now on; null if the name is removed.
+   */
   record Entry(Node directory, String name, @Nullable Node node) {}
 }

@@ -12,7 +12,7 @@ final class Node {
 
   final boolean directory;
 
-  /** What the file went through, in the order of the record; empty for a directory. */
+  /** The changes of the file, in the order of the record; empty for a directory. */
   final List<Change> changes = new ArrayList<>();
 
   /** Its syncs, in the order of their ends. */
@@ -38,8 +38,9 @@ final class Node {
    * @param at index of the event
    * @param offset of the bytes, for WRITE
    * @param bytes written; empty for the other kinds
-   * @param end the file is at most (SHRINK) or at least (the others) this long after it, in bytes
-   * @param resizes whether it changed the size
+   * @param end the file is at most (SHRINK) or at least (the others) this long after the change, in
+   *     bytes
+   * @param resizes whether the change altered the size
    */
   record Change(int at, Kind kind, long offset, byte[] bytes, long end, boolean resizes) {}
 

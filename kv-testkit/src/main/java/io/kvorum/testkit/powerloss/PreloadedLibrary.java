@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A library for LD_PRELOAD, compiled from a resource of this package by the machine's C compiler.
  *
  * @param file null if this machine cannot make the library
- * @param reason why it cannot, as a sentence for the user
+ * @param reason why the library cannot be made, as a sentence for the user
  */
 record PreloadedLibrary(@Nullable Path file, String reason) {
 

@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * What a recorded child did, as a source of crash states. Holds everything the child wrote in
- * memory. Immutable; all threads.
+ * The record of a child process, as a source of crash states. Holds everything the child wrote in
+ * memory. Immutable and thread-safe.
  *
  * <pre>{@code
  * for (int point : run.acknowledgementPoints()) {
@@ -47,7 +47,7 @@ public final class RecordedRun {
 
   /**
    * The same run on a medium that ignores the syncs of some files: for the control of a test, which
-   * must find what is lost then.
+   * must detect the resulting loss.
    *
    * @param files chosen by the path they were created under, relative to the root
    */
@@ -72,10 +72,10 @@ public final class RecordedRun {
   }
 
   /**
-   * The crash points right before the events whose text matches as a whole. The text is what
-   * happens (CREATE, WRITE, TRUNCATE, ALLOCATE, SYNC_BEGIN, SYNC_END, RENAME, LINK, UNLINK, MKDIR,
+   * The crash points right before the events whose text matches as a whole. The text is the kind of
+   * event (CREATE, WRITE, TRUNCATE, ALLOCATE, SYNC_BEGIN, SYNC_END, RENAME, LINK, UNLINK, MKDIR,
    * RMDIR) and the path, relative to the root: where the file was created, and for RENAME and LINK
-   * where from and where to.
+   * the source and the target.
    */
   public List<Integer> pointsAt(Pattern text) {
     List<Integer> points = new ArrayList<>();
@@ -102,7 +102,7 @@ public final class RecordedRun {
    * The state after a power loss between two events.
    *
    * @param point number of events that had happened, 0 to {@link #eventCount}
-   * @param seed decides what {@link Survivors#PREFIX} and {@link Survivors#PAGES} keep
+   * @param seed decides which changes {@link Survivors#PREFIX} and {@link Survivors#PAGES} keep
    */
   public CrashState crashAt(int point, DirectoryModel model, Survivors survivors, long seed) {
     if (point < 0 || point > events.size()) {

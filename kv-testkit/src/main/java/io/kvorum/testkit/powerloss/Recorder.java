@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /**
  * The preloaded library that records a child process. Compiled from source by the machine's own C
- * compiler, once per JVM, on first use. All threads.
+ * compiler, once per JVM, on first use. Thread-safe.
  *
  * <pre>{@code
  * Optional<String> reason = Recorder.unavailableReason(); // no compiler, say
@@ -28,18 +28,18 @@ public final class Recorder {
     return unavailableReason().isEmpty();
   }
 
-  /** Why it cannot, with what to install; empty when it can. */
+  /** Why recording is not available, and what to install; empty if it is available. */
   public static Optional<String> unavailableReason() {
     return LIBRARY.unavailableReason();
   }
 
   /**
-   * Makes the process that will be started a recorded one.
+   * Prepares a process so that it is recorded when it starts.
    *
-   * @param root an existing, empty directory; what happens under it is recorded
+   * @param root an existing, empty directory; changes under it are recorded
    * @param log the record, a file that must not exist yet, outside the root
    * @throws IllegalStateException if recording is not available
-   * @throws IllegalArgumentException if root or log are not as said
+   * @throws IllegalArgumentException if root or log do not meet these conditions
    */
   public static void prepare(ProcessBuilder process, Path root, Path log) throws IOException {
     Path library = LIBRARY.require();

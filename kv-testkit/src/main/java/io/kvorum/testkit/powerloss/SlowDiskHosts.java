@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Hosts whose disks can crawl or hang: each fsync of a replica's process is delayed, while its
- * network works. Needs Linux and a C compiler, and no rights. Thread-safe.
+ * Hosts whose disks can be slow or hang: each fsync of a replica's process is delayed, while its
+ * network works. Needs Linux and a C compiler, and no special privileges. Thread-safe.
  *
  * <pre>{@code
  * SlowDiskHosts hosts = SlowDiskHosts.create(folder, Hosts.loopback(1));
@@ -44,7 +44,7 @@ public final class SlowDiskHosts implements Hosts {
    * Gives hosts such disks.
    *
    * @param folder for the files that tell the processes their delay
-   * @param hosts given back by {@link #close}
+   * @param hosts released by {@link #close}
    * @throws IllegalStateException if such hosts are {@link #unavailable}
    */
   public static SlowDiskHosts create(Path folder, Hosts hosts) {
@@ -61,7 +61,7 @@ public final class SlowDiskHosts implements Hosts {
     slow(id, Long.MAX_VALUE);
   }
 
-  /** Lets each fsync of this host take so much longer, those under way included. */
+  /** Delays each fsync of this host by {@code millis}, including fsyncs that are under way. */
   public synchronized void slow(String id, long millis) {
     try {
       Path next = Files.createDirectories(folder).resolve("next.fsync");

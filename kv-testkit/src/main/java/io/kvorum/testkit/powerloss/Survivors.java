@@ -2,7 +2,7 @@
 package io.kvorum.testkit.powerloss;
 
 /**
- * What is found of the changes that no sync had made durable.
+ * Which of the changes that no sync had made durable survive a crash.
  *
  * <p>Example: {@link RecordedRun}.
  */
@@ -11,11 +11,11 @@ public enum Survivors {
   NONE,
   /** Everything, as after the death of the process alone. */
   ALL,
-  /** All changes up to a moment, over all files; the last write is torn at any byte. */
+  /** All changes up to one point in time, over all files; the last write is torn at any byte. */
   PREFIX,
   /**
-   * Each 4 KiB page of each file, each file's size and each directory as of a moment of its own:
-   * later pages without earlier ones, and zeros where a page is missing inside the size.
+   * Each 4 KiB page of each file, each file's size and each directory as of its own point in time:
+   * later pages without earlier pages, and zeros where a page is missing inside the size.
    */
   PAGES
 }

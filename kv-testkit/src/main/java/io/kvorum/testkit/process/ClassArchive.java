@@ -24,8 +24,8 @@ final class ClassArchive {
   private ClassArchive() {}
 
   /**
-   * The options that give a JVM its class path. They add the archive if all its jars are on that
-   * path and have not changed. The JVM demands these jars at the beginning.
+   * The options that give a JVM its class path. The options add the archive if all its jars are on
+   * that path and have not changed. The JVM demands these jars at the beginning.
    */
   static List<String> options(@Nullable String folder, String classPath) {
     List<String> plain = List.of("-cp", classPath);
@@ -42,7 +42,7 @@ final class ClassArchive {
     ordered.addAll(entries(classPath));
     return List.of(
         "-XX:SharedArchiveFile=" + archive,
-        "-Xlog:disable", // a JVM that cannot use it says so on stdout, which carries the answers
+        "-Xlog:disable", // a warning about the archive would go to stdout, among the answers
         "-cp",
         String.join(File.pathSeparator, ordered));
   }

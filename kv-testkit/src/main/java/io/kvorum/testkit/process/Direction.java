@@ -3,7 +3,7 @@ package io.kvorum.testkit.process;
 
 import java.util.concurrent.TimeUnit;
 
-/** What happens to the bytes that one host sends to another one. Thread-safe. */
+/** The state of the network from one host to another. Thread-safe. */
 final class Direction {
 
   // guarded by this
@@ -24,7 +24,9 @@ final class Direction {
     epoch++;
   }
 
-  /** A connection is silent once this differs from what it was when the connection was made. */
+  /**
+   * A connection is silent once this number differs from its value when the connection was made.
+   */
   synchronized long epoch() {
     return epoch;
   }
@@ -35,7 +37,7 @@ final class Direction {
     notifyAll();
   }
 
-  /** Returns when bytes that were sent now arrive. */
+  /** Returns when bytes that are sent now would arrive. */
   void travel() throws InterruptedException {
     long millis;
     synchronized (this) {

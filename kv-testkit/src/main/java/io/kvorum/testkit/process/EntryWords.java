@@ -35,7 +35,7 @@ final class EntryWords {
     return "d " + Words.word(mutation.key());
   }
 
-  /** Those from a word on to the end. */
+  /** The mutations from the word at {@code from} to the end. */
   static List<Mutation> mutations(String[] words, int from) {
     List<Mutation> mutations = new ArrayList<>();
     int i = from;
@@ -72,7 +72,7 @@ final class EntryWords {
     return text.toString();
   }
 
-  /** So many of them, from a word on. */
+  /** Parses {@code count} entries, beginning at the word at {@code from}. */
   static List<KeyValue> entries(String[] words, int from, int count) {
     List<KeyValue> entries = new ArrayList<>();
     for (int i = 0; i < count; i++) {

@@ -13,9 +13,9 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /**
- * Finds a log position at which all replicas have the same hash. The log of a group goes on by
- * itself, with the time and with what expires, and hashes take as long as the replicas are large.
- * So all are asked at once, and what they have answered before counts, too.
+ * Finds a log position at which all replicas have the same hash. The log of a group grows by
+ * itself, as time passes and values expire, and a hash takes longer the larger the replica is. So
+ * all replicas are queried at once, and their earlier responses count, too.
  */
 final class EqualHashes {
 
@@ -29,8 +29,9 @@ final class EqualHashes {
   /**
    * Asks each replica once more.
    *
-   * @return what all have had; empty if they have not been at the same position yet
-   * @throws IllegalStateException if two of them differ at the same position
+   * @return the hash that all replicas have had; empty if they have not been at the same position
+   *     yet
+   * @throws IllegalStateException if two replicas differ at the same position
    */
   Optional<ReplicaHash> compare(Function<String, ReplicaHash> replicas) {
     Map<String, CompletableFuture<ReplicaHash>> asked = new TreeMap<>();

@@ -18,19 +18,21 @@ public interface Hosts extends AutoCloseable {
   /** The address, host and port, of each replica by its name. */
   SortedMap<String, String> addresses();
 
-  /** What has to stand before the command of a replica's process, to start it on its host. */
+  /** The command prefix that starts a replica's process on its host. */
   List<String> commandPrefix(String id);
 
-  /** Options that a replica's JVM needs on its host; none as a rule. */
+  /** Options that a replica's JVM needs on its host; usually none. */
   default List<String> jvmOptions(String id) {
     return List.of();
   }
 
-  /** Gives the hosts back, after the processes have ended. */
+  /** Releases the hosts, after the processes have ended. */
   @Override
   void close();
 
-  /** All on this machine's loopback interface, at ports that are free; named n1, n2, and so on. */
+  /**
+   * Hosts on this machine's loopback interface, at ports that are free; named n1, n2, and so on.
+   */
   static Hosts loopback(int replicas) {
     SortedMap<String, String> addresses = new TreeMap<>();
     Iterator<Integer> ports = FreePorts.choose(replicas).iterator();
@@ -53,7 +55,7 @@ public interface Hosts extends AutoCloseable {
     };
   }
 
-  /** The names that so many replicas have. */
+  /** The names of this number of replicas. */
   static List<String> names(int replicas) {
     return IntStream.rangeClosed(1, replicas).mapToObj(i -> "n" + i).toList();
   }

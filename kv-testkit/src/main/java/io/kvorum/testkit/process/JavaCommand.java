@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Command lines for JVMs that run the program of this one.
+ * Command lines for JVMs that run the same program as this JVM.
  *
  * <pre>{@code
  * List<String> options = List.of("-Xmx64m");
@@ -24,8 +24,8 @@ public final class JavaCommand {
    * This JVM's java with its class path.
    *
    * @param temporary the folder for temporary files: RocksDB unpacks its library there, and a
-   *     killed process leaves it
-   * @param options on top, such as {@code -Xmx256m}
+   *     killed process leaves the library behind
+   * @param options additional options, such as {@code -Xmx256m}
    */
   public static List<String> of(
       Path temporary, List<String> options, String mainClass, List<String> arguments) {

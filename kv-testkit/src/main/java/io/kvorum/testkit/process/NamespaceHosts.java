@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /*
  * Implementation notes. Each replica has a network namespace with one interface, eth0, whose other
- * end hangs at a bridge. Nothing but these hosts is reachable over the bridge, and it has no address
- * of its own, so that several of them can live side by side. A direction is cut by a blackhole route
- * in the sender's namespace: what an open connection sends is lost without a word, as it is when a
- * cable is pulled, and nothing else has to be installed for it.
+ * end is attached to a bridge. Nothing but these hosts is reachable over the bridge, and the bridge
+ * has no address of its own, so that several bridges can coexist. A direction is cut by a blackhole
+ * route in the sender's namespace: the packets of an open connection are dropped silently, as when
+ * a cable is pulled, and nothing else has to be installed.
  */
 
 /**
@@ -100,7 +100,7 @@ public final class NamespaceHosts implements Hosts {
 
   // ---- the network ---------------------------------------------------------------------------
 
-  /** Loses everything that one sends to the other; not what comes back. */
+  /** Drops everything that one host sends to the other; the opposite direction still works. */
   public void cut(String from, String to) {
     if (!from.equals(to) && cuts.add(from + " " + to)) {
       ip("-n", namespace(from), "route", "add", "blackhole", host(to) + "/32");
@@ -115,7 +115,7 @@ public final class NamespaceHosts implements Hosts {
     }
   }
 
-  /** Mends all cuts. */
+  /** Repairs all cuts. */
   public void heal() {
     for (String cut : cuts) {
       String[] ends = cut.split(" ", 2);
@@ -138,7 +138,10 @@ public final class NamespaceHosts implements Hosts {
     return List.of("ip", "netns", "exec", namespace(id)); // which becomes the command: same pid
   }
 
-  /** Removes what is there of them; whatever cannot be removed is left to the machine's end. */
+  /**
+   * Removes the hosts, as far as they exist. Anything that cannot be removed stays until the
+   * machine shuts down.
+   */
   @Override
   public void close() {
     for (String id : ids) {
@@ -174,7 +177,7 @@ public final class NamespaceHosts implements Hosts {
     }
   }
 
-  /** What went wrong; empty if nothing did. */
+  /** Runs a command, and returns its error; empty if it succeeded. */
   private static String run(List<String> command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -6,7 +6,8 @@ import java.io.OutputStream;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Kills a paused process when this JVM ends: a paused one does not notice that its stdin has ended.
+ * Kills a paused process when this JVM ends: a paused process does not notice that its stdin has
+ * ended.
  */
 final class PauseGuard {
 

@@ -39,13 +39,13 @@ import java.util.stream.Stream;
  * }</pre>
  *
  * <p>Every wait for a state of the group ends after five minutes with an IllegalStateException that
- * says what was waited for; a replica that does not start or answer is a {@link
+ * names the missing condition; a replica that does not start or respond causes a {@link
  * ReplicaProcessException}. Closing kills the processes: no child outlives the parent. Thread-safe,
- * but one thread at a time makes faults.
+ * but only one thread at a time may inject faults.
  */
 public final class ProcessCluster implements AutoCloseable {
 
-  /* On a busy machine a process may start for half a minute, and a hash takes as long. */
+  /* On a busy machine a process may take half a minute to start, and a hash takes as long. */
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final Duration QUESTION = Duration.ofSeconds(20);
@@ -58,7 +58,7 @@ public final class ProcessCluster implements AutoCloseable {
   private volatile List<String> settings;
   private final ConcurrentMap<String, ReplicaProcess> processes = new ConcurrentHashMap<>();
 
-  /* The members, each with those that its settings name; with none if it has joined. */
+  /* The members, each with the members that its settings name; none for a member that joined. */
   private final ConcurrentNavigableMap<String, Set<String>> members = new ConcurrentSkipListMap<>();
 
   private ProcessCluster(Path folder, Hosts hosts, String mainClass, List<String> settings) {
@@ -68,20 +68,23 @@ public final class ProcessCluster implements AutoCloseable {
     this.settings = settings;
   }
 
-  /** Replicas with default settings; returns when all run, perhaps before one leads. */
+  /**
+   * Starts replicas with default settings; returns when all run, possibly before a leader is
+   * elected.
+   */
   public static ProcessCluster start(Path folder, int replicas) {
     return start(folder, Hosts.loopback(replicas), replicas, PROGRAM, List.of());
   }
 
-  /** The same with another election timeout. */
+  /** As {@link #start(Path, int)}, with another election timeout. */
   public static ProcessCluster start(Path folder, int replicas, Duration min, Duration max) {
     return start(folder, Hosts.loopback(replicas), min, max);
   }
 
   /**
-   * The same on hosts of their own.
+   * Starts a replica on each of the given hosts.
    *
-   * @param hosts given back by {@link #close}
+   * @param hosts released by {@link #close}
    */
   public static ProcessCluster start(Path folder, Hosts hosts, Duration min, Duration max) {
     String election = "election=" + min.toMillis() + "-" + max.toMillis();
@@ -89,7 +92,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * Replicas on the first hosts; {@link #join} takes in the others.
+   * Starts replicas on the first hosts; {@link #join} adds the other hosts.
    *
    * @param mainClass {@link ReplicaProgram}, or a program that runs one
    * @param settings as that program takes them
@@ -115,12 +118,12 @@ public final class ProcessCluster implements AutoCloseable {
     return List.copyOf(members.keySet());
   }
 
-  /** The names of all but one. */
+  /** The names of all members except the given one. */
   public List<String> others(String id) {
     return ids().stream().filter(other -> !other.equals(id)).toList();
   }
 
-  /** The process of a replica, the last one if it was restarted. */
+  /** The process of a replica; its latest process if it was restarted. */
   public ReplicaProcess process(String id) {
     ReplicaProcess process = processes.get(id);
     if (process == null) {
@@ -135,8 +138,8 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * The next events of a watch at a replica: so many, or those that come in that time. Each call is
-   * a new subscription.
+   * The next events of a watch at a replica: up to {@code limit} events, or as many as arrive
+   * within the given time. Each call is a new subscription.
    *
    * @throws io.kvorum.api.KvException as the watch, or if the replica does not answer
    */
@@ -145,7 +148,9 @@ public final class ProcessCluster implements AutoCloseable {
     return new ProcessKv(process(id), patience).watch(range, afterTs, limit);
   }
 
-  /** What a replica's own copy holds, without asking anybody: not linearizable. */
+  /**
+   * The value in a replica's own copy, read without contacting other replicas: not linearizable.
+   */
   public Optional<byte[]> localGet(String id, byte[] key) {
     String word = process(id).ask("LOCAL-GET " + Words.word(key), QUESTION);
     return Optional.ofNullable(Words.bytesOrNull(word));
@@ -156,15 +161,16 @@ public final class ProcessCluster implements AutoCloseable {
     return await("a leader", () -> leaderOf(ids()));
   }
 
-  /** Waits until all of these name the same leader, one of them. */
+  /** Waits until all of these replicas name the same leader, which is one of them. */
   public String awaitLeaderAmong(List<String> ids) {
     return await("a leader among " + ids, () -> leaderOf(ids).filter(ids::contains));
   }
 
   /**
-   * Waits until every replica, all must run, has applied an entry. A test that makes faults begins
-   * with this: once something is committed, a candidate accepts no vote of a replica with an empty
-   * log, since that may have lost what it had acknowledged; so such a one counts as failed.
+   * Waits until every replica has applied an entry; all replicas must run. A test that injects
+   * faults begins with this call. Once an entry is committed, a candidate accepts no vote from a
+   * replica with an empty log, because that replica may have lost entries that it had acknowledged.
+   * Such a replica therefore counts as failed.
    */
   public void awaitEveryLog() {
     List<String> unused =
@@ -183,7 +189,7 @@ public final class ProcessCluster implements AutoCloseable {
         Optional<String> leader = process(id).status().leader();
         leader.ifPresent(name -> votes.merge(name, 1, Integer::sum));
       } catch (ReplicaProcessException e) {
-        // Killed, paused, or on its way: it has no say.
+        // The replica is killed, paused or still starting, so it has no vote.
       }
     }
     return votes.entrySet().stream()
@@ -197,13 +203,13 @@ public final class ProcessCluster implements AutoCloseable {
     process(id).kill();
   }
 
-  /** Closes a replica in order, and waits until its process has ended. */
+  /** Closes a replica cleanly, and waits until its process has ended. */
   public void stop(String id) {
     process(id).close();
   }
 
   /**
-   * Starts a replica again on what is left of its directory, and kills it before if it runs; waits
+   * Starts a replica again on what is left of its directory, after killing it if it runs; waits
    * until it runs.
    */
   public void restart(String id) {
@@ -227,13 +233,13 @@ public final class ProcessCluster implements AutoCloseable {
     ids.forEach(id -> processes.put(id, ReplicaProcess.start(spec(id))));
   }
 
-  /** Waits until a replica runs that was {@linkplain #startAgain started again}. */
+  /** Waits until a replica that was {@linkplain #startAgain started again} runs. */
   public void awaitReady(String id) {
     process(id).awaitReady();
   }
 
   /**
-   * Starts a replica on a host that is not in use, and has it join; waits until it runs, perhaps
+   * Starts a replica on a host that is not in use, and makes it join; waits until it runs, perhaps
    * before it is a member.
    */
   public void join(String id) {
@@ -251,7 +257,7 @@ public final class ProcessCluster implements AutoCloseable {
     members.put(id, Set.of());
   }
 
-  /** Counts a replica no more. The others are not told. */
+  /** Removes a replica from the {@link #ids}. The other replicas are not notified. */
   public void exclude(String id) {
     members.remove(id);
   }
@@ -262,8 +268,9 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * Kills all replicas, and starts these as the members of a new group, for example one on a
-   * directory that was restored. Waits until they run. Others can {@link #join} them.
+   * Kills all replicas, and starts the founders as the members of a new group, for example one
+   * founder on a directory that was restored. Waits until they run. Other replicas can {@link
+   * #join} them.
    */
   public void startGroup(List<String> founders) {
     processes.values().forEach(ReplicaProcess::kill);
@@ -273,7 +280,7 @@ public final class ProcessCluster implements AutoCloseable {
     founders.forEach(this::awaitReady);
   }
 
-  /** Has a replica removed by the others, and kills what is left of it. */
+  /** Removes a replica through the other members, and kills its process if it still runs. */
   public void remove(String id, Duration timeout) {
     String leader = awaitLeader();
     String asked = leader.equals(id) ? others(id).get(0) : leader;
@@ -294,7 +301,7 @@ public final class ProcessCluster implements AutoCloseable {
     process(id).pause();
   }
 
-  /** Lets a paused replica go on. */
+  /** Resumes a paused replica. */
   public void resume(String id) {
     process(id).resume();
   }
@@ -309,14 +316,14 @@ public final class ProcessCluster implements AutoCloseable {
     return await("equal hashes", () -> hashes.compare(id -> process(id).hash()));
   }
 
-  /** Kills everything, and gives back the hosts. */
+  /** Kills all processes, and releases the hosts. */
   @Override
   public void close() {
     processes.values().forEach(ReplicaProcess::kill);
     hosts.close();
   }
 
-  /* One that has joined does so again, and others name those that they have named before. */
+  /* A replica that joined joins again; the others name the same members as before. */
   private ReplicaSpec spec(String id, String... more) {
     Set<String> named = members.getOrDefault(id, Set.of());
     SortedMap<String, String> addresses = hosts.addresses();

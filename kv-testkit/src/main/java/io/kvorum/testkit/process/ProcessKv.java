@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProcessKv implements BasicKv {
 
-  /* The child has a deadline itself; beyond this it is paused, or gone. */
+  /* The child has a deadline itself; after this extra time the child is paused, or gone. */
   private static final Duration GRACE = Duration.ofMillis(500);
 
-  /* An answer tells what kind of exception it was, and a sentence, but not the key. */
+  /* A response carries the kind of the exception and its message, but not the key. */
   private static final byte[] NO_KEY = {};
 
   private final ReplicaProcess process;

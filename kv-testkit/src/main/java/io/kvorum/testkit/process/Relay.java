@@ -10,7 +10,7 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Takes the connections that one host makes to another one, and passes their bytes on. */
+/** Takes the connections that one host makes to another host, and passes their bytes on. */
 final class Relay implements AutoCloseable {
 
   private static final int BUFFER_BYTES = 64 * 1024;
@@ -47,7 +47,7 @@ final class Relay implements AutoCloseable {
     try {
       to.connect(target);
     } catch (IOException e) {
-      end(from, to); // nobody listens there
+      end(from, to); // the target does not listen
       return;
     }
     from.setTcpNoDelay(true);
@@ -70,7 +70,7 @@ final class Relay implements AutoCloseable {
         }
       }
     } finally {
-      direction.travel(); // so does the news that the connection has ended
+      direction.travel(); // the end of the connection is delayed too
       if (direction.epoch() == epoch) {
         end(from, to);
       } else {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /*
  * Implementation notes. All of 127.0.0.0/8 is the loopback interface on Linux, and the JVM can be
  * given a hosts file of its own. So each replica knows itself by an address of its own, and each
- * other replica by one where this process listens for just this pair:
+ * other replica by an address where this process listens for just this pair:
  *
  *   127.x.0.i    where replica i listens
  *   127.x.i.j    where the relay listens that leads from replica i to replica j
@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hosts on this machine whose connections lead through this process, so that the network between
- * them can be cut and slowed. Needs Linux, and no rights. {@link NamespaceHosts} cut the network
- * itself, and need root. Thread-safe.
+ * them can be cut and slowed. Needs Linux, and no special privileges. {@link NamespaceHosts} cut
+ * the network itself, and need root. Thread-safe.
  *
  * <pre>{@code
  * String program = ReplicaProgram.class.getName();
@@ -68,7 +68,7 @@ public final class RelayedHosts implements Hosts {
 
   private final int servicePort; // 0: there is no service
   private final Map<String, Integer> withdrawals = new TreeMap<>(); // guarded by this
-  private final Set<List<String>> known = new HashSet<>(); // who knows whom; guarded by this
+  private final Set<List<String>> known = new HashSet<>(); // known names; guarded by this
 
   private RelayedHosts(Path folder, int hosts, int servicePort) {
     this.servicePort = servicePort;
@@ -116,7 +116,7 @@ public final class RelayedHosts implements Hosts {
   /**
    * One name for all announced hosts of a {@linkplain #createService service}, with their port.
    *
-   * @throws IllegalStateException if these hosts are no service
+   * @throws IllegalStateException if these hosts are not a service
    */
   public String service() {
     if (servicePort == 0) {
@@ -125,7 +125,7 @@ public final class RelayedHosts implements Hosts {
     return SERVICE + ":" + servicePort;
   }
 
-  /** Lets some hosts know the name of one, which may be among them. */
+  /** Makes the name of one host known to the given hosts, which may include that host. */
   public synchronized void announce(String id, List<String> to) {
     for (String other : to) {
       known.add(List.of(other, id));
@@ -134,7 +134,7 @@ public final class RelayedHosts implements Hosts {
   }
 
   /**
-   * Gives a host another IP address, and has all hosts forget its name until it is announced. Its
+   * Gives a host another IP address, and makes all hosts forget its name until it is announced. Its
    * replica must not run.
    */
   public synchronized void withdraw(String id) {
@@ -171,7 +171,7 @@ public final class RelayedHosts implements Hosts {
 
   // ---- the network ---------------------------------------------------------------------------
 
-  /** Holds back everything that one sends to the other; not what comes back. */
+  /** Holds back everything that one host sends to the other; the opposite direction still works. */
   public void cut(String from, String to) {
     direction(from, to).cut();
   }
@@ -184,7 +184,7 @@ public final class RelayedHosts implements Hosts {
     }
   }
 
-  /** Lets everything that this host sends and gets travel so long. */
+  /** Delays everything that this host sends and receives by {@code millis}. */
   public void slow(String id, long millis) {
     for (String other : ids) {
       direction(id, other).delay(millis);
@@ -193,9 +193,9 @@ public final class RelayedHosts implements Hosts {
   }
 
   /**
-   * Lets the connections that this host has now go silent for good, as a firewall that has
-   * forgotten them does: their bytes are lost, and neither end is told. New connections work.
-   * {@link #heal} does not revive the old ones.
+   * Permanently silences the current connections of this host, as a firewall that has forgotten
+   * them does: their bytes are lost, and neither end is notified. New connections work. {@link
+   * #heal} does not revive the old connections.
    */
   public void silence(String id) {
     for (String other : ids) {
@@ -204,7 +204,7 @@ public final class RelayedHosts implements Hosts {
     }
   }
 
-  /** Mends all that was cut or slowed. */
+  /** Ends all cuts and delays. */
   public void heal() {
     directions.values().forEach(Direction::heal);
   }

@@ -42,13 +42,13 @@ public final class ReplicaConversation {
   private final PrintStream answers;
   private final Map<String, Question> more;
 
-  /** How a program answers a word of its own. */
+  /** Handles a command that a program adds to the conversation. */
   public interface Question {
 
     /**
-     * Answers.
+     * Answers the question.
      *
-     * @param arguments what follows the word
+     * @param arguments the text after the command word
      * @return the results, as one line
      */
     String answer(KvNode node, String arguments) throws IOException;
@@ -67,9 +67,9 @@ public final class ReplicaConversation {
 
   /**
    * Starts a replica and answers questions about it from stdin until STOP, or until stdin ends;
-   * then closes it. Stdout is taken for the answers: what others print goes to stderr.
+   * then closes the replica. Stdout is reserved for the answers: all other output goes to stderr.
    *
-   * @param more words besides those of the package, or in their place
+   * @param more commands that add to or replace the commands of the package
    * @return the exit code of the process
    */
   public static int run(Supplier<KvNode> start, Map<String, Question> more) throws IOException {
@@ -77,9 +77,9 @@ public final class ReplicaConversation {
   }
 
   /**
-   * The same.
+   * As {@link #run(Supplier, Map)}, for a chosen store.
    *
-   * @param store that the questions are about, for example that over several groups
+   * @param store the store that the questions are about, for example the store over several groups
    */
   public static int run(
       Supplier<KvNode> start, Function<KvNode, ReplicatedKv> store, Map<String, Question> more)

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The parent's handle on a replica that runs in a process of its own. Every wait is bounded.
- * Thread-safe: questions of several threads are answered side by side.
+ * Thread-safe: questions of several threads are answered concurrently.
  *
  * <pre>{@code
  * List<String> options = List.of("-Xmx128m", "-XX:TieredStopAtLevel=1");
@@ -82,7 +82,7 @@ public final class ReplicaProcess implements AutoCloseable {
   /**
    * Waits until the replica runs; call it once, first.
    *
-   * @throws ReplicaProcessException if it does not, saying why
+   * @throws ReplicaProcessException if the replica does not start; the message says why
    */
   public void awaitReady() {
     CompletableFuture<String> ready = open.get(READY);
@@ -96,14 +96,14 @@ public final class ReplicaProcess implements AutoCloseable {
     return id;
   }
 
-  /** The replica's fingerprint, at the position it has now. */
+  /** The replica's hash, at the position it has now. */
   public ReplicaHash hash() {
     String[] words = ask("HASH", HASH).split(" ", -1);
     LogPosition position = new LogPosition(Long.parseLong(words[0]), Long.parseLong(words[1]));
     return new ReplicaHash(position, words[2]);
   }
 
-  /** The last log entry it has applied, and the leader it knows. */
+  /** The last log entry that the replica has applied, and the leader that it knows. */
   public Status status() {
     String[] words = ask("STATUS", STATUS).split(" ", -1);
     return new Status(
@@ -111,17 +111,17 @@ public final class ReplicaProcess implements AutoCloseable {
         words[2].equals(Words.ABSENT) ? Optional.empty() : Optional.of(words[2]));
   }
 
-  /** What a replica knows. */
+  /** The applied position of a replica, and the leader that it knows. */
   public record Status(LogPosition applied, Optional<String> leader) {}
 
-  /** Moves leadership to a replica, from whichever leads. */
+  /** Moves leadership to a replica, from the current leader. */
   public void transferLeadership(String peer, Duration timeout) {
     String unused =
         ask("TRANSFER " + timeout.toMillis() + " " + peer, timeout.plus(Duration.ofSeconds(5)));
   }
 
   /**
-   * Asks a question of the package's grammar, or one that the child's program has added.
+   * Asks a question of the package's grammar, or a question that the child's program has added.
    *
    * @return the results, without the leading OK
    * @throws ReplicaProcessException if the answer is an error, or none comes in time; {@link
@@ -130,7 +130,7 @@ public final class ReplicaProcess implements AutoCloseable {
   public String ask(String question, Duration timeout) {
     String word = question.split(" ", 2)[0];
     if (ended) {
-      throw new ReplicaProcessException("UnavailableException", gone(word)); // it was not asked
+      throw new ReplicaProcessException("UnavailableException", gone(word)); // never sent
     }
     long number = numbers.incrementAndGet();
     CompletableFuture<String> answer = new CompletableFuture<>();
@@ -163,7 +163,7 @@ public final class ReplicaProcess implements AutoCloseable {
   /**
    * Sends SIGTERM, and SIGKILL after a grace period. Returns when the process is gone.
    *
-   * @return whether it has ended within that period
+   * @return whether the process has ended within that period
    */
   public boolean terminate(Duration grace) {
     boolean unused = process.toHandle().destroy(); // Process.destroy would close stdin too
@@ -180,7 +180,7 @@ public final class ReplicaProcess implements AutoCloseable {
     }
   }
 
-  /** Lets the process go on (SIGCONT). */
+  /** Resumes the process (SIGCONT). */
   public synchronized void resume() {
     Signals.send("CONT", process.pid());
     if (guard != null) {
@@ -199,7 +199,7 @@ public final class ReplicaProcess implements AutoCloseable {
     return process.exitValue();
   }
 
-  /** The most memory that the process has had at once, as Linux tells it; 0 if it is not known. */
+  /** The peak memory of the process, as Linux reports it; 0 if it is not known. */
   public long mostMemoryBytes() {
     try (Stream<String> lines = Files.lines(Path.of("/proc/" + process.pid() + "/status"))) {
       return lines
@@ -208,11 +208,11 @@ public final class ReplicaProcess implements AutoCloseable {
           .findFirst()
           .orElse(0);
     } catch (IOException | UncheckedIOException e) {
-      return 0; // it has ended
+      return 0; // the process has ended
     }
   }
 
-  /** Stops the replica in order; kills it when it takes too long. */
+  /** Stops the replica cleanly; kills it if that takes too long. */
   @Override
   public void close() {
     if (process.isAlive()) {
@@ -220,7 +220,7 @@ public final class ReplicaProcess implements AutoCloseable {
       try {
         String unused = ask("STOP", STOP);
       } catch (ReplicaProcessException e) {
-        kill(); // it does not listen any more: nothing in order is left to be done
+        kill(); // the child no longer responds, so a clean stop is impossible
         return;
       }
       if (!awaitExit(STOP)) {
@@ -270,7 +270,8 @@ public final class ReplicaProcess implements AutoCloseable {
         answered(line);
       }
     } catch (IOException e) {
-      // A killed child's pipe may end with an error: the end is what counts, and it is told below.
+      // A killed child's pipe may end with an error. Only the end matters, and it is reported
+      // below.
     }
     ended = true;
     open.values()
@@ -281,7 +282,7 @@ public final class ReplicaProcess implements AutoCloseable {
     String[] words = line.split(" ", 3);
     CompletableFuture<String> answer = open.get(Long.parseLong(words[0]));
     if (answer == null) {
-      return; // the one who asked has gone
+      return; // the caller has stopped waiting
     }
     String rest = words.length == 3 ? words[2] : "";
     if (words[1].equals("OK")) {

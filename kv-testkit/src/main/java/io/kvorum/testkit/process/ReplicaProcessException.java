@@ -29,7 +29,7 @@ public final class ReplicaProcessException extends RuntimeException {
 
   /**
    * The simple name of the exception in the child; UnavailableException if the child had ended
-   * before it was asked; empty if it did not answer.
+   * before it was asked; empty if the child did not answer.
    */
   public String kind() {
     return kind;

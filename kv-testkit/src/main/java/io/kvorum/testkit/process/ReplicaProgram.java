@@ -15,19 +15,20 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * What the processes of a {@link ProcessCluster} run: {@code id group dir *setting}. The group is
- * that of {@link KvNode.Builder#group}, or the addresses of {@link KvNode.Builder#join} behind
- * {@value #JOIN}. A setting is one of
+ * The program that the processes of a {@link ProcessCluster} run: {@code id group dir *setting}.
+ * The group is that of {@link KvNode.Builder#group}, or the addresses of {@link
+ * KvNode.Builder#join} behind {@value #JOIN}. A setting is one of
  *
  * <pre>
  * sync=mode  election=minMillis-maxMillis  reserve=bytes  budget=bytes  checkpoint=bytes
  * retention=millis  cluster=name  seeds=addresses  replicas=count
  * </pre>
  *
- * <p>Seeds take the place of the other replicas that the group names. With {@code replicas},
- * SIGTERM closes the replica, as it does in a service.
+ * <p>Seeds replace the other replicas that the group names. With {@code replicas}, SIGTERM closes
+ * the replica, as it does in a service.
  *
- * <p>A program of your own can {@link #run} a replica in its own way, and answer words of its own.
+ * <p>A program of your own can {@link #run} a replica in its own way, and answer commands of its
+ * own.
  *
  * <p>Example: {@link RelayedHosts}.
  */
@@ -51,7 +52,7 @@ public final class ReplicaProgram {
    * Runs a replica until its parent stops it.
    *
    * @param more changes its settings
-   * @param questions that it answers besides those of the package
+   * @param questions questions that the replica answers in addition to those of the package
    * @return the exit code of the process
    */
   public static int run(
@@ -63,7 +64,7 @@ public final class ReplicaProgram {
   }
 
   /**
-   * The same.
+   * Runs a replica whose questions are about a chosen store.
    *
    * @param store as {@link ReplicaConversation} takes it
    */

@@ -12,8 +12,8 @@ import java.util.List;
  *
  * <p>Example: {@link ReplicaProcess}.
  *
- * @param id its name in the group
- * @param prefix of the command, that starts it on its host; empty as a rule
+ * @param id the name of the replica in the group
+ * @param prefix the command prefix that starts the replica on its host; usually empty
  * @param folder for all files of the process: stderr goes to {@code id.err}, temporary files to
  *     {@code id.tmp}
  * @param jvmOptions of the process
@@ -34,13 +34,13 @@ public record ReplicaSpec(
     arguments = List.copyOf(arguments);
   }
 
-  /** On this machine. */
+  /** A replica on this machine, without a command prefix. */
   public ReplicaSpec(
       String id, Path folder, List<String> jvmOptions, String mainClass, List<String> arguments) {
     this(id, List.of(), folder, jvmOptions, mainClass, arguments);
   }
 
-  /** A process for it that was not started yet. */
+  /** A process for this replica that was not started yet. */
   ProcessBuilder process() throws IOException {
     Path temporary = Files.createDirectories(folder.resolve(id + ".tmp"));
     List<String> command = new ArrayList<>(prefix);

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A transaction, and what it saw, as words of the conversation that the package specifies. */
+/** A transaction, and its reads, as words of the conversation that the package specifies. */
 final class TransactionQuestion {
 
   private TransactionQuestion() {}
@@ -24,7 +24,7 @@ final class TransactionQuestion {
     return text.toString();
   }
 
-  /** The one that begins at a word and goes to the end. */
+  /** Parses the transaction that runs from the word at {@code from} to the end. */
   static ScriptedTransaction transaction(String[] words, int from) {
     int i = from;
     List<byte[]> reads = new ArrayList<>();
@@ -54,7 +54,7 @@ final class TransactionQuestion {
     return text + " " + (commit == null ? Words.ABSENT : EntryWords.text(commit));
   }
 
-  /** What a transaction saw. */
+  /** Parses the reads of a transaction. */
   static ScriptedTransaction.Run run(ScriptedTransaction transaction, String text) {
     String[] words = text.split(" ", -1);
     int i = 1;

@@ -32,7 +32,7 @@ final class WatchQuestion implements Flow.Subscriber<CommitEvent> {
     this.limit = limit;
   }
 
-  /** The next events: so many, or those that came in that time. */
+  /** The next events: up to {@code limit} events, or as many as arrive within the given time. */
   static List<CommitEvent> ask(
       ReplicatedKv kv, KeyRange range, long afterTs, int limit, long millis) {
     WatchQuestion question = new WatchQuestion(limit);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Replicas in processes of their own, so that they can be killed and paused, and the handles their
- * parent has on them. {@link io.kvorum.testkit.process.ProcessCluster} is where to begin.
+ * parent has on them. {@link io.kvorum.testkit.process.ProcessCluster} is the entry point.
  *
  * <p>Parent and child speak lines of ASCII over the child's stdin and stdout. Questions carry a
  * number and may be answered in any order:
@@ -37,10 +37,10 @@
  *
  * Arguments are separated by one space and begin with {@code =} where they hold bytes, which are
  * percent-encoded as in a web form. {@code kind} is the simple name of an exception. A program that
- * embeds the child's side can add words of its own.
+ * embeds the child's side can add commands of its own.
  *
- * <p>The child ends when its stdin does, so that none is left behind by a parent that died; while
- * it is paused, a guard process kills it then.
+ * <p>The child ends when its stdin does, so that no child is left behind by a parent that died; if
+ * the child is paused at that time, a guard process kills it.
  */
 @NullMarked
 package io.kvorum.testkit.process;
