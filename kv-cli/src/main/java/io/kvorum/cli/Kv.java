@@ -50,7 +50,7 @@ import picocli.CommandLine.RunLast;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** The root of the {@code kv} command; the package says what its exit codes mean. */
+/** The root of the {@code kv} command; the package documentation explains its exit codes. */
 @Command(
     name = "kv",
     mixinStandardHelpOptions = true,
@@ -105,7 +105,7 @@ public final class Kv implements Runnable {
             .setOut(Terminal.writer(out, "stdout.encoding"))
             .setErr(Terminal.writer(System.err, "stderr.encoding"));
     int code = commandLine.execute(arguments);
-    OutputFailedException missing = out.failure(); // of lines, whose printing throws nothing
+    OutputFailedException missing = out.failure(); // a PrintWriter throws nothing itself
     System.exit(missing == null ? code : Math.max(code, failed(missing, commandLine.getErr())));
   }
 
@@ -140,7 +140,7 @@ public final class Kv implements Runnable {
     return spec;
   }
 
-  /* A key or value like -h must not turn a write into help, and end with 0. */
+  /* A key or value like -h must not turn a write into a help text with exit code 0. */
   private static int execute(ParseResult parsed) {
     ParseResult command = parsed.subcommand();
     if (command != null
@@ -178,7 +178,7 @@ public final class Kv implements Runnable {
 
   private static int failed(OutputFailedException e, PrintWriter err) {
     if (e.isReaderGone()) {
-      return DONE; // it was told all that it wanted to know
+      return DONE; // the reader has read all that it wanted
     }
     say(err, e.getMessage());
     return FAILED;

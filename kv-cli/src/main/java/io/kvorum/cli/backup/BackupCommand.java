@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code kv backup}: copies what a running replica has applied. */
+/** {@code kv backup}: copies the applied state of a running replica. */
 @Command(
     name = "backup",
     mixinStandardHelpOptions = true,

@@ -31,7 +31,7 @@ final class Times {
     };
   }
 
-  /** ISO 8601 with its zone: without one it would mean another moment on another host. */
+  /** ISO 8601 with its zone: without a zone the text would mean another time on another host. */
   static Instant parse(String text) {
     try {
       return OffsetDateTime.parse(text.strip().replace(' ', 'T')).toInstant();

@@ -22,7 +22,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code kv chaos}: options, progress, and what is left behind. */
+/** {@code kv chaos}: options, progress, and clean-up. */
 @Command(
     name = "chaos",
     mixinStandardHelpOptions = true,

@@ -63,7 +63,7 @@ public final class CheckCommand implements Callable<Integer> {
       return print(
           out, Map.of(dir, new StoreCheck.Report(0, 0, List.of(String.valueOf(e.getMessage())))));
     } catch (StoreFailedException | StoreLockedException | InvalidArgumentException e) {
-      // Closed to us or unreadable: that says nothing about what is in it.
+      // Access is denied or the read fails: that says nothing about the content.
       throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
     } finally {
       out.flush();

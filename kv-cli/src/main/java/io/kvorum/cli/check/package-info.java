@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code kv check}: verifies a store, or all that a replica has stored. */
+/** {@code kv check}: verifies a store, or all stored data of a replica. */
 @NullMarked
 package io.kvorum.cli.check;
 

@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Says how keys and values are written, in arguments and in results. */
+/** The options that set how keys and values are written, in arguments and in results. */
 public final class Forms {
 
   @Option(
@@ -53,8 +53,8 @@ public final class Forms {
   }
 
   /**
-   * The key of one entry. A backslash is a backslash, as scripts expect. But if there is no such
-   * key, and another one is printed as this text, then that one is meant.
+   * The key of one entry. A backslash is taken literally, as scripts expect. But if there is no
+   * such key, and another key is printed as this text, then that other key is meant.
    */
   byte[] key(String text, KeySpace in) {
     byte[] literal = read("key", keys, text);
@@ -74,7 +74,7 @@ public final class Forms {
     return literal;
   }
 
-  /* What --escaped would make of the text; null if that option would not help. */
+  /* The bytes that the text means with --escaped; null if that option would not help. */
   private byte @Nullable [] unescaped(String text) {
     if (escaped || keys != ByteForm.TEXT || text.indexOf('\\') < 0) {
       return null;
@@ -96,7 +96,7 @@ public final class Forms {
   }
 
   private byte[] read(String what, ByteForm form, String text) {
-    if (text.indexOf('\uFFFD') >= 0) { // what the JVM makes of bytes that it cannot decode
+    if (text.indexOf('\uFFFD') >= 0) { // the JVM's replacement for bytes that it cannot decode
       throw new InvalidInputException(
           "the "
               + what
@@ -113,7 +113,7 @@ public final class Forms {
     }
   }
 
-  /** For a terminal. */
+  /** Formats bytes for a terminal. */
   public static String shown(ByteForm form, byte[] bytes) {
     String text = form == ByteForm.TEXT ? null : form.write(bytes);
     return text == null ? Shown.bytes(bytes) : text;

@@ -92,7 +92,7 @@ public final class GetCommand implements Callable<Integer> {
     }
   }
 
-  /* Whether all of a large value is text is known only at its end, so JSON has it as Base64. */
+  /* Whether all of a large value is text is known only at its end, so JSON output uses Base64. */
   private int print(byte[] wanted, InputStream large, Terminal terminal) {
     try {
       if (raw) {

@@ -27,8 +27,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group of one replica, which is started for a command that writes. Written beside its log, a
- * change would be lost, or would set the replica apart from its group.
+ * A group of one replica, which is started for a command that writes. A change that bypassed the
+ * log would be lost, or would make the replica diverge from its group.
  */
 final class GroupOfOne implements KeySpace {
 
@@ -80,7 +80,7 @@ final class GroupOfOne implements KeySpace {
     }
   }
 
-  /* Those of the log, if it has any: members come and go after the start that IDENTITY tells of. */
+  /* The members in the log, if it has any: members change after the start that IDENTITY records. */
   static Set<String> membersOf(Path dir, ReplicaIdentity.Owner owner) {
     try {
       Set<String> members =
@@ -88,7 +88,7 @@ final class GroupOfOne implements KeySpace {
       if (members.isEmpty()) {
         return owner.members();
       }
-      members.add(owner.replica()); // which may have left, or have no vote yet
+      members.add(owner.replica()); // the replica may have left, or have no vote yet
       return members;
     } catch (IOException e) {
       throw new StoreFailedException(

@@ -13,7 +13,7 @@ public final class GroupOption {
       description = "a further group that the nodes host; without it their first one")
   private @Nullable String name;
 
-  /** The name of the group; null for the first one. */
+  /** The name of the group; null for the first group. */
   public @Nullable String name() {
     return name;
   }

@@ -38,21 +38,21 @@ public interface KeySpace extends AutoCloseable {
     return found[0];
   }
 
-  /** Takes entries in the order of their keys; false ends the walk. */
+  /** Takes entries in the order of their keys; false ends the scan. */
   interface Visitor {
     /**
      * Takes the next entry.
      *
-     * @param expireAt as a cursor tells it; -1 if a member of 0.2.0 does not, -2 for a value that
-     *     ends with a lease
+     * @param expireAt the expiry as a cursor reports it; -1 if a member of 0.2.0 does not report
+     *     it, -2 for a value that ends with a lease
      */
     boolean visit(KeyValue entry, long expireAt);
   }
 
-  /** Walks over a range, all of it as it was at one moment. */
+  /** Scans a range, from one snapshot. */
   void forEach(KeyRange range, boolean reverse, Visitor visitor);
 
-  /** Writes all of it in one commit, or none. */
+  /** Writes all mutations in one commit, or none. */
   CompletableFuture<Commit> write(List<Mutation> mutations);
 
   /** The time in milliseconds since 1970 by which expiries are judged. */

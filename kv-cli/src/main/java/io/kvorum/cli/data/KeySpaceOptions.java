@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Says which keys a command works on. */
+/** The options that select which keys a command works on. */
 public final class KeySpaceOptions {
 
   @Option(
@@ -40,13 +40,13 @@ public final class KeySpaceOptions {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec command;
 
-  /** To read from. */
+  /** Opens the key space for reading. */
   public KeySpace toRead() {
     Path stopped = stopped();
     return stopped == null ? running() : StoppedStore.open(stopped, Terminal.of(command)::say);
   }
 
-  /** To write to as well. */
+  /** Opens the key space for reading and writing. */
   public KeySpace toWrite() {
     Path stopped = stopped();
     return stopped == null ? running() : GroupOfOne.start(stopped);

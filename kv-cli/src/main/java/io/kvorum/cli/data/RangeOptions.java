@@ -6,7 +6,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A part of the keys. */
+/** The options that select a range of keys. */
 public final class RangeOptions {
 
   @Option(names = "--from", paramLabel = "KEY", description = "the first key")

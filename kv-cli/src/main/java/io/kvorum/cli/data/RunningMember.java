@@ -30,7 +30,7 @@ public final class RunningMember implements KeySpace {
   private final RemoteReplica replica;
   private final Function<RemoteCluster, ReplicatedKv> store;
   private final int maxValueBytes;
-  private final boolean isOfOldRelease; // 0.2, whose followers pass on no write of a session
+  private final boolean isOfOldRelease; // 0.2, whose followers forward no exactly-once write
   private @Nullable ReplicatedKv kv; // guarded by this
 
   private RunningMember(
@@ -52,10 +52,10 @@ public final class RunningMember implements KeySpace {
   }
 
   /**
-   * One group, through the first of these members that answers.
+   * One group, through the first of these members that responds.
    *
-   * @param group a further group of the nodes; null: their first one
-   * @throws io.kvorum.api.UnavailableException if none does, with the reasons
+   * @param group a further group of the nodes; null: the first group
+   * @throws io.kvorum.api.UnavailableException if no member responds, with the reasons
    */
   public static RunningMember reach(
       List<String> addresses, Dialling dialling, @Nullable String group) {
@@ -66,7 +66,7 @@ public final class RunningMember implements KeySpace {
         cluster -> cluster.kv(group));
   }
 
-  /** The same for the sharded store. */
+  /** As {@link #reach}, for the sharded store. */
   static RunningMember reachSharded(List<String> addresses, Dialling dialling) {
     return new RunningMember(
         new RemoteCluster(addresses, dialling, TIMEOUT, true), null, false, RemoteCluster::sharded);
@@ -77,7 +77,7 @@ public final class RunningMember implements KeySpace {
     return replica;
   }
 
-  /** Brings a folder of all groups up to date; returns its newest moment. */
+  /** Brings a folder of all groups up to date; returns the newest time that it can restore. */
   public Instant backupAll(Path folder) {
     return cluster.backupAll(folder);
   }
@@ -118,7 +118,10 @@ public final class RunningMember implements KeySpace {
         .thenCompose(given -> isOfOldRelease ? replica.write(given) : kv().writeAsync(given));
   }
 
-  /** The longest value that the member takes; the most that any takes if it does not tell. */
+  /**
+   * The longest value that the member accepts. If the member does not report its limit, the highest
+   * limit that any replica can have.
+   */
   int maxValueBytes() {
     return maxValueBytes;
   }

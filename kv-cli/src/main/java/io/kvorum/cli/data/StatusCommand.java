@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code kv status}: what a running replica tells of itself. */
+/** {@code kv status}: the state that a running replica reports. */
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,
@@ -48,7 +48,8 @@ public final class StatusCommand implements Callable<Integer> {
     try (RunningMember member =
         RunningMember.reach(List.of(address), tls.dialling(), group.name())) {
       status = member.replica().status();
-      // Older releases tell no history, and know no such call. A failed replica asks nobody.
+      // Older releases report no history, and lack this call. A failed replica queries no other
+      // node.
       if (group.name() == null
           && status.containsKey("history")
           && "none".equals(status.get("failure"))) {

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica that is not running had applied, or a store without a replica; to be read. */
+/** Read-only access to the applied state of a stopped replica, or to a store without a replica. */
 final class StoppedStore implements KeySpace {
 
   private final @Nullable DirectoryLock replica;
@@ -39,9 +39,9 @@ final class StoppedStore implements KeySpace {
   /**
    * Opens the directory.
    *
-   * @param warnings is told when newer writes may be missing
-   * @throws InvalidArgumentException if it holds neither
-   * @throws io.kvorum.api.StoreLockedException if it is in use
+   * @param warnings receives a warning when newer writes may be missing
+   * @throws InvalidArgumentException if the directory holds neither a replica nor a store
+   * @throws io.kvorum.api.StoreLockedException if the directory is in use
    */
   static StoppedStore open(Path dir, Consumer<String> warnings) {
     DirectoryLock lock = null;

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The PEM files with which a command speaks to a group that uses TLS: those of a member. */
+/** The PEM files with which a command connects to a group that uses TLS: the files of a member. */
 public final class TlsFiles {
 
   @Option(

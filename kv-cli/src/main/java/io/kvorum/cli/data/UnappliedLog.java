@@ -16,18 +16,19 @@ import java.util.Optional;
 
 /**
  * The end of a stopped replica's log, which its store may lack after a crash. Only a group of one
- * has acknowledged all that its log holds. In a larger group the log ends with entries of which the
- * replica did not know whether they count, after a clean stop as well, so nothing is said there.
+ * has acknowledged every entry in its log. In a larger group the log ends with entries that the
+ * replica did not know to be committed, even after a clean stop, so no warning is given for such a
+ * group.
  */
 final class UnappliedLog {
 
   private UnappliedLog() {}
 
   /**
-   * Says that writes may be missing; empty if none are known to be.
+   * A warning that writes may be missing; empty if no write is known to be missing.
    *
-   * @param dir of a replica, locked
-   * @param applied what its store holds
+   * @param dir the locked directory of a replica
+   * @param applied the applied position of the replica's store
    */
   static Optional<String> warning(Path dir, LogPosition applied) {
     try {

@@ -21,7 +21,10 @@ public final class Written {
         : "committed at " + commit.timestamp();
   }
 
-  /** The commit. If the write was refused or has failed, it throws the exception that says why. */
+  /**
+   * Waits for the commit. If the write was refused or has failed, throws the exception that says
+   * why.
+   */
   public static Commit await(CompletableFuture<Commit> write) {
     try {
       return write.join();

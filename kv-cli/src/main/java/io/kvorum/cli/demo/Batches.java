@@ -16,7 +16,9 @@ final class Batches {
 
   private Batches() {}
 
-  /** About three quarters of so many batches, and at least one more than half of them. */
+  /**
+   * About three quarters of the given number of batches, and at least one more than half of them.
+   */
   static int threeQuarters(int batches) {
     int half = batches / 2;
     return half + Math.max(1, (batches - half) / 2);

@@ -20,12 +20,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Compares what the replicas hold with what was acknowledged, and with each other. */
+/** Compares the data of the replicas with the acknowledged entries, and with each other. */
 final class Check {
 
   private static final Duration CATCH_UP = Duration.ofSeconds(60);
 
-  /** How often the hashes are taken anew because a replica had moved on in between. */
+  /** How often the hashes are taken again because a replica had moved on in between. */
   private static final int HASH_ROUNDS = 20;
 
   private static final int PAGE = 1_000;
@@ -37,7 +37,7 @@ final class Check {
   }
 
   /**
-   * Counts the entries that are lost, over all replicas: each looks in its own copy, and this
+   * Counts the entries that are lost, over all replicas: each replica checks its own copy, and this
    * process reads everything back through the replicated interface as well.
    */
   long lost(List<KeyValue> acknowledged, long index, Path list) {
@@ -70,7 +70,7 @@ final class Check {
       if (hashes.stream().map(ReplicaHash::position).distinct().count() == 1) {
         return hashes.stream().map(ReplicaHash::sha256).distinct().count() == 1;
       }
-      // Nobody writes any more, so the replicas soon stand at one position: wait for the furthest.
+      // No client writes any more, so the replicas soon reach one position: wait for the furthest.
       long furthest = hashes.stream().mapToLong(hash -> hash.position().index()).max().orElse(-1);
       group.embedded().awaitApplied(furthest, CATCH_UP);
     }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code kv demo}: options, warnings, and what is left behind. */
+/** {@code kv demo}: options, warnings, and clean-up. */
 @Command(
     name = "demo",
     mixinStandardHelpOptions = true,
@@ -36,7 +36,7 @@ public final class DemoCommand implements Callable<Integer> {
   private static final int MAX_REPLICAS = 7;
   private static final int MAX_GROUPS = 16;
 
-  /** What a run has found. */
+  /** The result of a run. */
   private record Found(List<String> lines, boolean isGood) {}
 
   @Option(

@@ -7,16 +7,16 @@ import java.util.Locale;
 import java.util.OptionalLong;
 
 /**
- * What the demo found.
+ * The result of the demo.
  *
  * @param entries acknowledged, and checked on every replica
  * @param replicas in the group at the end, by name
  * @param seconds from the start of the first replica to the end of the check
  * @param failOverMillis from the kill of the leader to the acknowledgement of the first write that
  *     was started after it; empty when nothing was killed
- * @param lost acknowledged entries that a replica has not got, added up over all replicas
+ * @param lost acknowledged entries that a replica lacks, added up over all replicas
  * @param hashesEqual whether all replicas have the same hash at the same log position
- * @param syncMode what the state machines obeyed
+ * @param syncMode the sync mode of the state machines
  * @param diskBytes of all replicas' files together
  */
 record DemoReport(

@@ -82,7 +82,7 @@ final class DemoRun {
     ReplicaProcess added = group.add();
     progress.say(VICTIM + " leads, in a process of its own; " + added.id() + " joins meanwhile");
     loader.submit(batches.subList(0, half));
-    group.moveLeadershipTo(VICTIM); // if another one leads by now
+    group.moveLeadershipTo(VICTIM); // if another replica leads by now
     long killedAt = System.nanoTime();
     group.kill(VICTIM);
     loader.watch();

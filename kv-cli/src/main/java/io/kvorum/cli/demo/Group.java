@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The replicas of a demo: the last one in this process, the others in their own. Used by one thread
- * at a time.
+ * The replicas of a demo: the last replica runs in this process, and each other replica in a
+ * process of its own. Used by one thread at a time.
  */
 final class Group implements AutoCloseable {
 
@@ -78,7 +78,9 @@ final class Group implements AutoCloseable {
     }
   }
 
-  /** The name of the replica in this process, in a group that begins with so many. */
+  /**
+   * The name of the replica in this process, in a group that begins with this number of replicas.
+   */
   static String embeddedId(int replicas) {
     return "n" + replicas;
   }
@@ -126,7 +128,7 @@ final class Group implements AutoCloseable {
       try {
         embedded.transferLeadership(id, TRANSFER);
       } catch (KvException e) {
-        // A follower that starts is behind for a moment, and then cannot take over: ask again.
+        // A follower that has just started lags briefly, and cannot take over yet: ask again.
         if (System.nanoTime() - deadline > 0) {
           throw new DemoFailedException("leadership did not move: " + e.getMessage(), e);
         }

@@ -24,14 +24,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes batches of entries, each as one commit, a bounded number of them under way at once, and
- * repeats what was not acknowledged. One thread submits; acknowledgements come on others.
+ * retries the batches that were not acknowledged. One thread submits; acknowledgements arrive on
+ * other threads.
  */
 final class Loader {
 
   /*
    * A write whose outcome is unknown may not be repeated in general: it could then happen twice.
-   * Here it may. A batch only puts fixed values, no key is in two batches, and nobody else writes,
-   * so that doing it twice leaves what doing it once leaves.
+   * Here a repetition is safe. A batch only puts fixed values, no key is in two batches, and there
+   * is no other writer, so a batch is idempotent.
    */
 
   /** Batches under way at once. */
@@ -53,7 +54,9 @@ final class Loader {
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private final AtomicLong highestIndex = new AtomicLong(-1);
 
-  /** nanoTime of the moment whose next success is wanted; valid once {@link #watching}. */
+  /**
+   * The nanoTime after which the first successful write is wanted; valid once {@link #watching}.
+   */
   private volatile long watchedSince;
 
   private volatile boolean watching;
@@ -81,7 +84,7 @@ final class Loader {
     window.release(WINDOW);
   }
 
-  /** From now on, looks for the first acknowledged write that is started from now on. */
+  /** Begins to look for the first acknowledged write that starts after this call. */
   void watch() {
     watchedSince = System.nanoTime();
     watching = true;
@@ -121,7 +124,7 @@ final class Loader {
     } catch (RuntimeException e) {
       write = CompletableFuture.failedFuture(e);
     }
-    // What follows runs on a library thread and does not block.
+    // The callback runs on a library thread and does not block.
     var unused =
         write.whenComplete(
             (commit, error) -> {

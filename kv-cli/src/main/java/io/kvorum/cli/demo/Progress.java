@@ -47,7 +47,7 @@ final class Progress implements AutoCloseable {
     return new Progress(out, total, bar);
   }
 
-  /** So many more entries were acknowledged. */
+  /** Counts more acknowledged entries. */
   synchronized void add(long entries) {
     long tenthsBefore = done * 10 / total;
     done += entries;
@@ -59,7 +59,7 @@ final class Progress implements AutoCloseable {
     }
   }
 
-  /** Says what happens, on a line of its own. */
+  /** Prints a status message on a line of its own. */
   synchronized void say(String text) {
     // On a terminal the bar's line is cleared first; it is drawn again below.
     out.println(bar == null ? text : "\r\u001b[K" + text);

@@ -44,7 +44,7 @@ final class SpreadRun {
     }
   }
 
-  /** What was found; one {@code name: value} a line. */
+  /** The result; one {@code name: value} a line. */
   record Report(long entries, int replicas, int groups, double seconds, long lost) {
 
     List<String> lines() {
@@ -105,7 +105,7 @@ final class SpreadRun {
         lost);
   }
 
-  /* The one that leads most groups; empty if there is no child. */
+  /* The child that leads most groups; empty if there is no child. */
   private Optional<String> busiestChild() {
     List<String> leaders =
         groups.stream()

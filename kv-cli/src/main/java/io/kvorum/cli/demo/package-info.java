@@ -10,7 +10,7 @@
  * --dir} stays.
  *
  * <p>An entry is <i>acknowledged</i> when the write that carried it returned a commit, and
- * <i>lost</i> on a replica when that replica, asked at the end, has not got it or has another
+ * <i>lost</i> on a replica when that replica, asked at the end, lacks the entry or has another
  * value.
  */
 @NullMarked

@@ -20,8 +20,8 @@ import java.util.Map;
  *
  * <p>One entry a line: {@code key<TAB>value}, or a value alone, whose key is then the number of its
  * line ({@code line-0000000001}). Empty lines are left out, a carriage return at the end of a line
- * too. Any bytes do: keys and values are bytes, so nothing is decoded. Of several lines with the
- * same key the last one counts, as it would if they were written one after the other.
+ * too. Any bytes are allowed: keys and values are bytes, so nothing is decoded. Of several lines
+ * with the same key the last one counts, as it would if they were written one after the other.
  */
 public final class EntryFile {
 

@@ -36,7 +36,7 @@ public final class EntryList {
   /**
    * Hands over each entry in turn.
    *
-   * @throws IOException also if the list is cut
+   * @throws IOException also if the list is truncated
    */
   public static void forEach(Path file, Consumer<KeyValue> action) throws IOException {
     try (DataInputStream in =

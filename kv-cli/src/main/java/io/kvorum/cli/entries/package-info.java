@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the demo loads: keys and values from a file or from the JDK, and the list of them that is
- * handed to the replicas for checking.
+ * The data that the demo loads: keys and values from a file or from the JDK, and the list of them
+ * that is handed to the replicas for checking.
  *
  * <p>That list is a file:
  *

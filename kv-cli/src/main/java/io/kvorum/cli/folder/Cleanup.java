@@ -5,8 +5,8 @@ import java.io.UncheckedIOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Leaves no process and no temporary folder behind, however a command ends: at its end it is
- * closed, and when the command is interrupted, the JVM runs it.
+ * Leaves no process and no temporary folder behind, however a command ends: the command closes this
+ * object at its end, and the JVM runs it as a shutdown hook if the command is interrupted.
  */
 public final class Cleanup implements AutoCloseable {
 
@@ -22,14 +22,14 @@ public final class Cleanup implements AutoCloseable {
     this.folder = folder;
   }
 
-  /** To be closed when all processes were closed in order. */
+  /** Close the result after all processes were closed cleanly. */
   public static Cleanup of(RunFolder folder) {
     Cleanup cleanup = new Cleanup(folder);
     Runtime.getRuntime().addShutdownHook(cleanup.hook); // Ctrl-C
     return cleanup;
   }
 
-  /** The folder stays: somebody will want to see what is in it. */
+  /** Keeps the folder, so that the user can inspect it. */
   public void keepFolder() {
     keepsFolder = true;
   }
@@ -44,7 +44,7 @@ public final class Cleanup implements AutoCloseable {
         folder.deleteIfTemporary();
         return;
       } catch (UncheckedIOException e) {
-        // After Ctrl-C replicas may write yet, and others be started: a folder can fill up again.
+        // After Ctrl-C replicas may still write, and more may start: a folder can fill up again.
         if (attempt == ATTEMPTS) {
           System.err.println("kv: " + folder.path() + " could not be deleted: " + e.getMessage());
           return;
@@ -68,7 +68,7 @@ public final class Cleanup implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // The JVM ends already, and runs it once more: nothing is left to be done.
+      // The JVM is already shutting down, and runs the hook once more: nothing is left to do.
     }
   }
 }

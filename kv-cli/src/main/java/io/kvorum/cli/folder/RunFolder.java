@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
 public record RunFolder(Path path, boolean temporary) {
 
   /**
-   * The folder the user named, created if need be, or a new temporary one.
+   * The folder the user named, created if need be, or a new temporary folder.
    *
-   * @param prefix of the name of a temporary one
-   * @throws InvalidInputException if the named one is no folder, not empty, or cannot be made
+   * @param prefix the prefix of a temporary folder's name
+   * @throws InvalidInputException if the named path is not a folder, is not empty, or cannot be
+   *     made
    */
   public static RunFolder open(@Nullable Path named, String prefix) {
     try {
@@ -84,7 +85,7 @@ public record RunFolder(Path path, boolean temporary) {
     return total[0];
   }
 
-  /** Deletes a temporary folder with all that is in it; a named one stays. */
+  /** Deletes a temporary folder with its content; a folder that the user named stays. */
   public void deleteIfTemporary() {
     if (!temporary) {
       return;

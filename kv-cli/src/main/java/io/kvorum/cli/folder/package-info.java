@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The folder of a command that runs replicas, and what is left of it at the end. */
+/** The folder of a command that runs replicas, and its clean-up. */
 @NullMarked
 package io.kvorum.cli.folder;
 

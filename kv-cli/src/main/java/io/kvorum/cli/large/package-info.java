@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Looks after large values: {@code kv move-large}. */
+/** Maintains large values: {@code kv move-large}. */
 @NullMarked
 package io.kvorum.cli.large;
 

@@ -34,12 +34,12 @@ public final class MemberOptions {
     return Duration.ofSeconds(seconds);
   }
 
-  /** The first group of the nodes; it is connected to when it is first asked. */
+  /** The first group of the nodes; the connection is made at the first call. */
   public RunningGroup connect() {
     return connect(new GroupOption());
   }
 
-  /** The group that is meant. */
+  /** The group that the option selects. */
   RunningGroup connect(GroupOption group) {
     return new RunningGroup(addresses, timeout(), tls.dialling(), group.name());
   }

@@ -31,7 +31,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code kv recover}: says what may be lost, asks, and makes a replica the first of a new group.
+ * {@code kv recover}: warns which data may be lost, asks for confirmation, and makes a replica the
+ * first of a new group.
  */
 @Command(
     name = "recover",

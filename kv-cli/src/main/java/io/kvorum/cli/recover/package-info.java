@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code kv recover}: how a group goes on that has lost a majority of its replicas for good. */
+/** {@code kv recover}: continues a group that has permanently lost a majority of its replicas. */
 @NullMarked
 package io.kvorum.cli.recover;
 

@@ -9,7 +9,7 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import org.slf4j.LoggerFactory;
 
-/** Sends what gRPC and Netty log through {@code java.util.logging} where all the rest goes. */
+/** Forwards the {@code java.util.logging} output of gRPC and Netty to the common log. */
 public final class ForwardingHandler extends Handler {
 
   /** Replaces the handlers of {@code java.util.logging}, which print to stderr. */

@@ -10,13 +10,13 @@ import java.util.List;
 /**
  * One replica of a demo.
  *
- * @param id its name in the group
- * @param address where it listens, {@code host:port}
+ * @param id the name of the replica in the group
+ * @param address the address on which the replica listens, {@code host:port}
  * @param group all replicas, as {@link io.kvorum.raft.KvNode.Builder#group} takes them
- * @param joins whether it joins a running group: then {@code group} holds addresses of its members,
- *     as {@link io.kvorum.raft.KvNode.Builder#join} takes them
+ * @param joins whether the replica joins a running group: then {@code group} holds addresses of its
+ *     members, as {@link io.kvorum.raft.KvNode.Builder#join} takes them
  * @param folder of the demo: data in {@code id}, log in {@code id.log}
- * @param syncMode what its state machine obeys
+ * @param syncMode the sync mode of the replica's state machine
  */
 public record ReplicaAddress(
     String id, String address, String group, boolean joins, Path folder, SyncMode syncMode) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kv replica}: one replica that its parent asks over stdin. */
+/** {@code kv replica}: one replica that its parent process controls over stdin. */
 @Command(name = "replica", hidden = true, description = "Runs one replica for kv demo.")
 public final class ReplicaCommand implements Callable<Integer> {
 

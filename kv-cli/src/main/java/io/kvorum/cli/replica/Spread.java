@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 
-/** What the replicas of {@code kv demo --groups} are asked. */
+/** The requests to the replicas of {@code kv demo --groups}. */
 public final class Spread {
 
   static final String HOST = "HOST";
@@ -21,7 +21,7 @@ public final class Spread {
 
   private Spread() {}
 
-  /** Has a replica host a further group. */
+  /** Makes a replica host a further group. */
   public static void host(ReplicaProcess replica, String group, String members) {
     String unused = replica.ask(HOST + " " + group + " " + members, ANSWER);
   }
@@ -31,7 +31,7 @@ public final class Spread {
     return node.groups().add(words[0], words[1]).name();
   }
 
-  /** Has a replica look up each entry of a list in the store over all groups. */
+  /** Makes a replica look up each entry of a list in the store over all groups. */
   public static Verification read(ReplicaProcess replica, Path list) {
     String[] words = replica.ask(READ + " " + list, ANSWER).split(" ", -1);
     return new Verification(Long.parseLong(words[0]), Long.parseLong(words[1]));
@@ -42,7 +42,9 @@ public final class Spread {
     return found.checked() + " " + found.lost();
   }
 
-  /** The same for the replica in this process. All reads are of one moment. */
+  /**
+   * Looks up each entry of a list through the node in this process. All reads use one timestamp.
+   */
   public static Verification read(KvNode node, Path list) throws IOException {
     ReplicatedKv kv = node.groups().sharded();
     ReadOptions now = ReadOptions.at(kv.readTimestamp());

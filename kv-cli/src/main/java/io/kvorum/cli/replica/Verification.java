@@ -12,10 +12,10 @@ import java.time.Duration;
 import java.util.Arrays;
 
 /**
- * What a check of a replica against a list of acknowledged entries found.
+ * The result of checking a replica against a list of acknowledged entries.
  *
  * @param checked entries in the list
- * @param lost entries of it that are absent here, or have another value
+ * @param lost entries of the list that are absent on the replica, or have another value
  */
 public record Verification(long checked, long lost) {
 
@@ -24,13 +24,13 @@ public record Verification(long checked, long lost) {
   private static final Duration CATCH_UP = Duration.ofSeconds(60);
   private static final Duration ANSWER = Duration.ofMinutes(2);
 
-  /** Has another replica check its copy, once it has applied the log up to {@code index}. */
+  /** Makes another replica check its copy, once it has applied the log up to {@code index}. */
   public static Verification by(ReplicaProcess replica, long index, Path list) {
     String[] words = replica.ask(QUESTION + " " + index + " " + list, ANSWER).split(" ", -1);
     return new Verification(Long.parseLong(words[0]), Long.parseLong(words[1]));
   }
 
-  /* The other replica's part: index and path in, the counts out. */
+  /* Runs in the other replica: takes the index and the path, and returns the counts. */
   static String answer(KvNode node, String arguments) throws IOException {
     String[] words = arguments.split(" ", 2);
     LogPosition unused = node.awaitApplied(Long.parseLong(words[0]), CATCH_UP);

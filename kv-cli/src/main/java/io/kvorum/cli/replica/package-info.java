@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A replica of a demo in a process of its own. Parent and child speak as {@link
- * io.kvorum.testkit.process} says, with one word more:
+ * A replica of a demo in a process of its own. Parent and child use the protocol of {@link
+ * io.kvorum.testkit.process}, with one more command:
  *
  * <pre>
  *   VERIFY index path              checked lost             after the entry with index is applied

@@ -70,7 +70,7 @@ public final class ShellCommand implements Callable<Integer> {
         return run(commands, script(commands.getOut()), true);
       }
       DefaultParser parser = new DefaultParser();
-      parser.setEscapeChars(null); // a backslash in a key is a backslash
+      parser.setEscapeChars(null); // a backslash in a key is taken literally
       LineReader reader =
           LineReaderBuilder.builder()
               .terminal(terminal)
@@ -146,7 +146,7 @@ public final class ShellCommand implements Callable<Integer> {
     Terminal.of(spec).say(sentence);
   }
 
-  /* With the options of the shell, where the command has them and the line has not. */
+  /* Adds the options of the shell that the command accepts and the line does not give. */
   private List<String> completed(CommandLine commands, List<String> words) {
     if (words.get(0).equals("help")) {
       return Stream.concat(words.stream().skip(1), Stream.of("--help")).toList();

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Splits a line of the shell into words. A backslash is a backslash. Quotes around a word, or
+ * Splits a line of the shell into words. A backslash is taken literally. Quotes around a word, or
  * around the value of an option, are removed. Quotes within a word stay, so that JSON can be typed
  * as it is; a pair of them keeps the spaces between them. A line that another shell would read
  * differently is refused.
@@ -73,7 +73,7 @@ final class Words {
     return text;
   }
 
-  /* One without a participant, as in it's, is clear only in the last word. */
+  /* A quote without a partner, as in it's, is unambiguous only in the last word. */
   private String within(char quote) {
     int end = line.indexOf(quote, at + 1);
     if (end < 0 && mayHaveEscapedQuote) {

@@ -19,10 +19,10 @@ public enum ByteForm {
   /** As RFC 4648 says, with or without padding. */
   BASE64;
 
-  /** No character, and editors drop it: bytes with it are not written as text. */
+  /** A Unicode noncharacter, which editors drop: bytes that contain it are not written as text. */
   private static final char NONCHARACTER = '\uFFFF';
 
-  /** These bytes in this form; null if they are not text and this is {@link #TEXT}. */
+  /** These bytes in this form; null if they are not text and this form is {@link #TEXT}. */
   public @Nullable String write(byte[] bytes) {
     return switch (this) {
       case TEXT -> text(bytes);
@@ -43,7 +43,7 @@ public enum ByteForm {
   /**
    * The bytes that this text stands for.
    *
-   * @throws IllegalArgumentException if it is not of this form, saying why
+   * @throws IllegalArgumentException if the text is not of this form; the message says why
    */
   public byte[] read(String text) {
     return switch (this) {

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What a column or a field holds, which its name says. */
+/** The content of a column or a field, as its name declares it. */
 public record Field(boolean isKey, ByteForm form) {
 
   private static final String KEY = "key";
@@ -23,16 +23,18 @@ public record Field(boolean isKey, ByteForm form) {
 
   /** The field with this name, whatever its letter case, spaces and quotes around it. */
   public static Optional<Field> named(String name) {
-    Field exact = BY_NAME.get(name); // nearly always, and this is asked for each field of a file
+    Field exact = BY_NAME.get(name); // the usual case; this runs for each field of a file
     return exact != null ? Optional.of(exact) : Optional.ofNullable(BY_NAME.get(plain(name)));
   }
 
-  /** Whether this name is that of the expiry, spelled as freely. */
+  /**
+   * Whether this name denotes the expiry, with the same freedom of spelling as in {@link #named}.
+   */
   public static boolean isExpiry(String name) {
     return name.equals(JsonEntry.EXPIRY) || plain(name).equals(JsonEntry.EXPIRY);
   }
 
-  /* Empty for most cells and fields that are no such name, which are many. */
+  /* Returns an empty text early for most of the many cells and fields that are not such a name. */
   private static String plain(String name) {
     String bare = name.strip();
     if (bare.isEmpty() || bare.length() > LONGEST_NAME || "kKvVeE".indexOf(bare.charAt(0)) < 0) {

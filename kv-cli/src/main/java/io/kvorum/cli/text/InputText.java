@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the text of a file, whatever program has saved it: a byte-order mark says how it is
- * encoded, UTF-16 is known without one too, and everything else is UTF-8.
+ * encoded, UTF-16 is also recognised without a mark, and everything else is UTF-8.
  */
 public final class InputText {
 
@@ -27,7 +27,7 @@ public final class InputText {
   private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
   private static final int LOOK_BYTES = 4096;
 
-  /** Stands for bytes that could not be decoded. Alone, it is the result of no decoder. */
+  /** Stands for bytes that could not be decoded. No decoder produces this unpaired surrogate. */
   private static final char UNDECODED = '\uDFFF';
 
   private InputText() {}
@@ -37,7 +37,7 @@ public final class InputText {
 
     private static final String TEXT = "\uFEFF";
 
-    /* That of UTF-32LE first: it begins as that of UTF-16LE does. */
+    /* The mark of UTF-32LE comes first, because it begins with the mark of UTF-16LE. */
     static final List<Mark> ALL =
         Stream.of(UTF_32BE, UTF_32LE, UTF_8, UTF_16BE, UTF_16LE).map(Mark::new).toList();
 

@@ -17,20 +17,20 @@ public final class JsonEntry {
   /** The field, or the column, that tells when an entry expires. */
   public static final String EXPIRY = "expire_at";
 
-  /** What follows the value in a line that {@link #opening} has begun. */
+  /** The text that follows the value in a line that {@link #opening} has begun. */
   public static final String CLOSING = "\"}";
 
   private JsonEntry() {}
 
   /**
-   * Without a line feed. What is not text is written as Base64, and its field says so. Of a large
-   * value there is only the length.
+   * Formats an entry, without a line feed. Bytes that are not text are written as Base64, and the
+   * name of the field says so. For a large value only the length is written.
    */
   public static String line(KeyValue entry, ByteForm keys, ByteForm values) throws IOException {
     return line(entry, keys, values, null);
   }
 
-  /** The same with the time at which it expires; null for never. */
+  /** Formats an entry with its expiry; null for never. */
   public static String line(
       KeyValue entry, ByteForm keys, ByteForm values, @Nullable Instant expiry) throws IOException {
     StringWriter line = new StringWriter();

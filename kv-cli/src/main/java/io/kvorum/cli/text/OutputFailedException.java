@@ -15,12 +15,18 @@ public final class OutputFailedException extends RuntimeException {
     super("standard output could not be written: " + DiskError.reason(cause), cause);
   }
 
-  /** Whether the program that reads it has ended, as {@code head} does when it has seen enough. */
+  /**
+   * Whether the program that reads the output has ended, as {@code head} does when it has seen
+   * enough.
+   */
   public boolean isReaderGone() {
     return String.valueOf(getMessage()).endsWith(sentence());
   }
 
-  /* Java has no type for it, only the system's sentence, in the language of the process. */
+  /*
+   * Java has no type for a broken pipe, only the system's error message, in the language of the
+   * process.
+   */
   private static String sentence() {
     try {
       Pipe pipe = Pipe.open();

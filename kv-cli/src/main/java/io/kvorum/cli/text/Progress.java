@@ -31,9 +31,9 @@ public final class Progress implements AutoCloseable {
   private long lastLine = System.nanoTime();
 
   /**
-   * @param task what is being done, one word
-   * @param unit what is counted
-   * @param total how many there are; -1 if nobody knows
+   * @param task the name of the task, one word
+   * @param unit the name of the counted items
+   * @param total the number of items; -1 if it is not known
    */
   public Progress(String task, String unit, long total) {
     this.task = task;
@@ -51,7 +51,7 @@ public final class Progress implements AutoCloseable {
             : null;
   }
 
-  /** So many are done by now. */
+  /** Sets the number of items that are done. */
   public synchronized void reached(long count) {
     done = count;
     if (bar != null) {

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Text that a terminal shows and does not obey. Control characters, and those that change the order
- * in which text is shown, are written as escapes.
+ * Text that a terminal displays without interpreting it. Control characters, and those that change
+ * the order in which text is shown, are written as escapes.
  */
 public final class Shown {
 
@@ -121,7 +121,7 @@ public final class Shown {
         || codePoint == 0x061C;
   }
 
-  /* All of them are below U+10000. */
+  /* All escaped characters are below U+10000. */
   private static String escape(int codePoint) {
     return String.format(Locale.ROOT, "\\u%04x", codePoint);
   }

@@ -8,8 +8,9 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Standard output for what must arrive as a whole. Unlike {@link System#out}, it throws when it
- * cannot write, and it remembers that for a PrintWriter, which goes on without a word. One thread.
+ * Standard output for results that must arrive completely. Unlike {@link System#out}, it throws
+ * when it cannot write, and it remembers the error, because a PrintWriter would ignore it. One
+ * thread.
  */
 public final class StandardOutput extends OutputStream {
 
@@ -33,7 +34,7 @@ public final class StandardOutput extends OutputStream {
     }
   }
 
-  /** Why something is missing in it; null if nothing is. */
+  /** The error that has left the output incomplete; null if there is none. */
   public @Nullable OutputFailedException failure() {
     return failure;
   }

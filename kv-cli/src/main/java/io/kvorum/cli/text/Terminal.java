@@ -14,12 +14,12 @@ import picocli.CommandLine.Model.CommandSpec;
 /**
  * Where a command prints lines.
  *
- * @param out takes what was asked for
+ * @param out takes the result
  * @param err takes everything else
  */
 public record Terminal(PrintWriter out, PrintWriter err) {
 
-  /** That of a command that runs. */
+  /** The terminal of a running command. */
   public static Terminal of(@Nullable CommandSpec command) {
     if (command == null) {
       throw new IllegalStateException("not run through picocli");
@@ -28,8 +28,9 @@ public record Terminal(PrintWriter out, PrintWriter err) {
   }
 
   /**
-   * A writer in the encoding of the terminal. Where the language settings know ASCII alone, as in
-   * many containers, it is UTF-8: a question mark in the place of a letter would be another text.
+   * A writer in the encoding of the terminal. Where the language settings name only ASCII, as in
+   * many containers, the writer uses UTF-8, because question marks in place of letters would change
+   * the text.
    *
    * @param property names the encoding, from Java 19 on
    */
@@ -50,12 +51,12 @@ public record Terminal(PrintWriter out, PrintWriter err) {
     out.flush();
   }
 
-  /** Whether the lines still arrive. A long result that nobody takes can end. */
+  /** Whether the reader still accepts lines. If not, a long result can end early. */
   public boolean isTaken() {
     return !out.checkError();
   }
 
-  /** Says something beside the result. */
+  /** Prints a message to stderr, apart from the result. */
   public void say(String sentence) {
     err.println("kv: " + sentence);
     err.flush();
