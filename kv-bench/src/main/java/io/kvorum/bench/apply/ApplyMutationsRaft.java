@@ -28,7 +28,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** One writer on one store; an operation is one entry. The package says what it shows. */
+/**
+ * One writer on one store; an operation is one entry. The package documentation explains the
+ * results.
+ */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
 @OutputTimeUnit(TimeUnit.SECONDS)
@@ -43,7 +46,7 @@ public class ApplyMutationsRaft {
   private static final int KEY_BYTES = 24;
   private static final int VALUE_BYTES = 64;
 
-  /** What the raft family obeys. */
+  /** The sync mode of the raft family. */
   @Param({"SYNC", "NOSYNC", "NOWAL"})
   public SyncMode mode;
 
@@ -75,7 +78,7 @@ public class ApplyMutationsRaft {
     store.applyMutationsRaft(position(ts), List.of(freshPut()), List.of(), ts - 1, ts);
   }
 
-  /** A group of entries, one write, one position, as the state machine's apply thread does it. */
+  /** A batch of entries, one write, one position, as the state machine's apply thread does it. */
   @Benchmark
   @OperationsPerInvocation(GROUP_ENTRIES)
   public void grouped() {

@@ -45,7 +45,7 @@ record ApplyResult(String name, Score sync, Score nosync, Score nowal) {
     return nowal.mean() / sync.mean();
   }
 
-  /** Picks the rows of the table out of what JMH measured. */
+  /** Picks the rows of the table from the results of JMH. */
   static List<ApplyResult> of(Collection<RunResult> results) {
     return List.of(
         of("raft family, single entries", "single", results),

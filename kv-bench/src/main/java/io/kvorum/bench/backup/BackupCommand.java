@@ -95,7 +95,7 @@ public final class BackupCommand extends BenchCommand implements Callable<Intege
     }
   }
 
-  /* Without the last one beside it, a backup shares no file and is a whole one. */
+  /* Without the previous backup in the folder, a backup shares no file and is a full backup. */
   private void backUpUntil(AtomicBoolean isOver, KvNode node, Path folder) {
     do {
       Backup unused = node.backup(folder);

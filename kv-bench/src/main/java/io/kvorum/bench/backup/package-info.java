@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What it costs a cluster that it is backed up while it works: {@code kv bench backup}. */
+/** The cost of backing up a cluster under load: {@code kv bench backup}. */
 @NullMarked
 package io.kvorum.bench.backup;
 

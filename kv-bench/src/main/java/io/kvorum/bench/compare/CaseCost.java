@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What an operation of a case costs.
+ * The cost of one operation of a case.
  *
- * @param anOperation medians over the rounds; what was not counted is missing
+ * @param anOperation medians over the rounds; a cost that was not counted is missing
  */
 record CaseCost(LoadCase load, Map<Cost, Double> anOperation) {
 
-  /** Of one or more rounds. */
+  /** Summarises one or more rounds. */
   static CaseCost of(LoadCase load, List<Map<Cost, Double>> rounds) {
     Map<Cost, Double> medians = new EnumMap<>(Cost.class);
     for (Cost cost : Cost.values()) {

@@ -55,7 +55,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   private static final double MAX_DELAY_MILLIS = 100;
   private static final String HEAP = "-Xmx1g";
 
-  /** A compiler that has ended tells its time no more. */
+  /** Keeps the compiler threads alive: a thread that has ended no longer reports its time. */
   private static final String LASTING_COMPILERS = "-XX:-UseDynamicNumberOfCompilerThreads";
 
   /** Warnings only, to stderr. */
@@ -115,7 +115,7 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   private final int electionFactor;
 
-  /** In place of those of the options; empty for none. */
+  /** The cases that replace the cases of the options; empty for none. */
   private List<LoadCase> fixedCases = List.of();
 
   /** The command. */

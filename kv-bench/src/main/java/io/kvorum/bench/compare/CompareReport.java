@@ -18,11 +18,11 @@ import java.util.Locale;
  * @param warmupSeconds of each case on each system before the first round
  * @param heap of each system's JVM, as the option says it
  * @param delays that were asked for
- * @param spread whether callers were dealt out to all replicas
- * @param cases all that were asked for
+ * @param spread whether callers were distributed over all replicas
+ * @param cases all cases that were requested
  * @param device whose bytes were counted, or why none were
  * @param systems that were measured
- * @param notes what was skipped or failed, a sentence each
+ * @param notes one sentence for each skip or failure
  */
 record CompareReport(
     Machine machine,
@@ -39,7 +39,7 @@ record CompareReport(
     List<SystemResult> systems,
     List<String> notes) {
 
-  /** The delays that were asked for, then those that each system really had: a line each. */
+  /** The requested delays, then the delays that each system really had: a line each. */
   List<String> conditions() {
     List<String> lines = new ArrayList<>();
     lines.add(

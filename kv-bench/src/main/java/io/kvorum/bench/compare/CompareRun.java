@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Measures every case on every system that is up, in turns; and what they cost. */
+/** Measures every case on every system that is up, in turns, and records the costs. */
 final class CompareRun {
 
   private final Map<String, RunningSystem> systems;
@@ -33,8 +33,8 @@ final class CompareRun {
   /**
    * A run.
    *
-   * @param systems those that are up, by name
-   * @param device that holds what the systems write
+   * @param systems the systems that are up, by name
+   * @param device the device that the systems write to
    * @param notes to which sentences about failures are added
    */
   CompareRun(

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A run as text: medians, under each how many times as many the first system did, and what an
- * operation costs.
+ * A run as text: medians, under each median the throughput ratio of the first system, and the cost
+ * of an operation.
  */
 final class CompareTable {
 
@@ -54,7 +54,8 @@ final class CompareTable {
   }
 
   /**
-   * At a fixed rate every system that keeps up makes as many operations: latency tells them apart.
+   * At a fixed rate every system that keeps up completes the same number of operations, so only the
+   * latency differs.
    */
   private static void latencies(StringBuilder table, CompareReport report, LoadCase load) {
     line(
@@ -83,7 +84,10 @@ final class CompareTable {
                 .filter(unsent -> unsent > 0));
   }
 
-  /** How many times as many operations the first system did; - where one of them did none. */
+  /**
+   * The operations of the first system divided by those of this system; "-" if either completed
+   * none.
+   */
   static String ratio(CompareReport report, SystemResult system, LoadCase load) {
     Optional<CaseResult> first = report.systems().get(0).of(load);
     Optional<CaseResult> it = system.of(load);

@@ -5,7 +5,7 @@ import io.kvorum.bench.peer.Usage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What an operation costs, beside its time. */
+/** The costs of an operation other than its latency. */
 enum Cost {
   LEADER_PROCESSOR("leader: us of processor", true),
   FOLLOWER_PROCESSOR("follower: us of processor", false),
@@ -13,7 +13,7 @@ enum Cost {
   FOLLOWER_ALLOCATED("follower: bytes allocated", false),
   LEADER_SENT("leader: bytes sent", true),
   FOLLOWER_SENT("follower: bytes sent", false),
-  /** Told by the device and by no process. */
+  /** Reported by the device, not by a process. */
   DISK("device bytes, all replicas", true);
 
   private final String text;
@@ -29,12 +29,12 @@ enum Cost {
     return text;
   }
 
-  /** Whether the leader pays it, or a follower. */
+  /** Whether the leader pays this cost, or a follower. */
   boolean isOfLeader() {
     return ofLeader;
   }
 
-  /** How much replicas have used between two moments, on average; NaN where that is not told. */
+  /** The mean usage of the replicas between two readings; NaN if the usage is not reported. */
   double between(List<Usage> before, List<Usage> after) {
     double sum = 0;
     for (int i = 0; i < before.size(); i++) {
@@ -42,7 +42,7 @@ enum Cost {
       Long to = of(after.get(i));
       sum += from == null || to == null ? Double.NaN : to - from;
     }
-    return sum / before.size(); // NaN of none
+    return sum / before.size(); // NaN without replicas
   }
 
   private @Nullable Long of(Usage usage) {

@@ -15,7 +15,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** A run as one page that needs nothing beside it. */
+/** A run as one self-contained page. */
 final class HtmlReport {
 
   private static final List<String> COLOURS =

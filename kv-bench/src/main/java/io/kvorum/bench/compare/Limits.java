@@ -3,7 +3,7 @@ package io.kvorum.bench.compare;
 
 import java.util.List;
 
-/** What no run of this command can show. */
+/** The limits of this benchmark: the things that no run can show. */
 final class Limits {
 
   static final List<String> SENTENCES =

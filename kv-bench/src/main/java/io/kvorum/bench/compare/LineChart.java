@@ -28,7 +28,7 @@ record LineChart(String title, String unit, List<String> steps, List<Series> ser
    * One line of a chart.
    *
    * @param values one for each step; NaN where there is none
-   * @param colour as CSS says it
+   * @param colour in CSS notation
    */
   record Series(String name, List<Double> values, String colour) {}
 

@@ -24,7 +24,7 @@ record MeasuredDelays(Delays asked, List<Probed> probed, Held packets, Held fsyn
 
   /**
    * Why the system has escaped a delay, so that its figures would be unfair; empty if it has not.
-   * For a reading after replicated, durable writes.
+   * Call this after replicated, durable writes.
    */
   Optional<String> escape() {
     if (probed.stream().anyMatch(each -> each.roundTripMillis() < asked.roundTripMillis())) {
@@ -42,7 +42,7 @@ record MeasuredDelays(Delays asked, List<Probed> probed, Held packets, Held fsyn
     return Optional.empty();
   }
 
-  /** Whether a busy machine has made a delay much longer than it was asked to be. */
+  /** Whether a busy machine has made a delay much longer than requested. */
   boolean overshot() {
     return 2 * packets.meanMillis() > TOLERATED * asked.roundTripMillis()
         || fsyncs.meanMillis() > TOLERATED * asked.fsyncMillis();

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  */
 record Page(Set<String> commits, CompareReport standard, CompareReport loopback, JsonNode apply) {
 
-  /** In the folder of a part, and written last: results without it are not whole. */
+  /** A file in the folder of a part. It is written last, so results without it are incomplete. */
   static final String COMMIT_FILE = "commit";
 
   private static final String END = "<!-- end -->";
@@ -273,7 +273,10 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
     return String.format(Locale.ROOT, format, arguments);
   }
 
-  /** A column for each system. Behind a figure stands the ratio by which the first is better. */
+  /**
+   * A column for each system. Each figure is followed by the ratio by which the first system is
+   * better.
+   */
   private static final class Table {
 
     private final CompareReport report;

@@ -91,7 +91,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     }
   }
 
-  /** A part that fails does not keep the later ones from being measured. */
+  /** A part that fails does not keep the later parts from being measured. */
   private void measure(List<PagePart> wanted, Path root, Path results) throws Exception {
     wanted.stream().flatMap(part -> part.systems().stream()).forEach(PageCommand::checkAvailable);
     String commit = commit(root);

@@ -74,22 +74,22 @@ enum PagePart {
     this.length = length;
   }
 
-  /** The columns of its tables. Ratios are those of the first one. */
+  /** The columns of the part's tables. The ratios refer to the first system. */
   List<PeerSystem> systems() {
     return systems;
   }
 
-  /** The rows of its tables. */
+  /** The rows of the part's tables. */
   List<LoadCase> cases() {
     return cases;
   }
 
-  /** A new command that measures it. */
+  /** A new command that measures this part. */
   Callable<Integer> command() {
     return this == APPLY ? new ApplyCommand() : CompareCommand.of(cases);
   }
 
-  /** Of its command, without the folders. */
+  /** The options of the part's command, without the folders. */
   List<String> options(boolean trial) {
     String shortest =
         this == APPLY ? "--forks 1 --seconds 1" : "--rounds 1 --seconds 0.3 --warmup 0 --keys 1000";
@@ -101,7 +101,7 @@ enum PagePart {
     return options;
   }
 
-  /** Its name on the command line, and that of its folder. */
+  /** The name of the part on the command line, and the name of its folder. */
   @Override
   public String toString() {
     return text;

@@ -7,10 +7,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What a system needs on this machine. */
+/** Finds the class path and the programs that a system needs on this machine. */
 final class PeerClassPath {
 
-  /** The source tree, told by the kv script. */
+  /** The source tree, set by the kv script. */
   static final String ROOT_PROPERTY = "kv.root";
 
   private PeerClassPath() {}

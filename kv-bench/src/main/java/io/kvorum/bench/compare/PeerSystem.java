@@ -33,27 +33,30 @@ enum PeerSystem {
     this.program = program;
   }
 
-  /** The folder under {@code kv-bench/peers} that holds it; null when it is on our class path. */
+  /**
+   * The folder under {@code kv-bench/peers} that holds the system; null when the system is on our
+   * class path.
+   */
   @Nullable String module() {
     return module;
   }
 
-  /** The class that starts it. */
+  /** The class that starts the system. */
   String factory() {
     return factory;
   }
 
-  /** The program that must be on the PATH; null when it needs none. */
+  /** The program that must be on the PATH; null when the system needs none. */
   @Nullable String program() {
     return program;
   }
 
-  /** Whether it has more than one replica. */
+  /** Whether the system has more than one replica. */
   boolean isReplicated() {
     return this != ROCKSDB;
   }
 
-  /** Whether each of its replicas takes requests. A follower of bare Ratis refuses them. */
+  /** Whether each replica of the system takes requests. A follower of bare Ratis refuses them. */
   boolean servesAtAnyReplica() {
     return this != RATIS;
   }

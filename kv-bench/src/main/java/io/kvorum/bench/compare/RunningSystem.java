@@ -34,7 +34,7 @@ final class RunningSystem implements AutoCloseable {
    *
    * @param replicas just started; ended when this fails
    * @param hosts of the replicas; closed with them
-   * @param spread whether callers are dealt out to all replicas, if the workload names none
+   * @param spread whether callers are distributed over all replicas, if the workload names none
    */
   RunningSystem(PeerSystem system, List<PeerProcess> replicas, DelayedHosts hosts, boolean spread)
       throws InterruptedException {
@@ -74,7 +74,7 @@ final class RunningSystem implements AutoCloseable {
         && (replicas.size() > 1 || !load.workload().isAtFollower());
   }
 
-  /** Whether the case needs callers at followers, and these would refuse them. */
+  /** Whether the case needs callers at followers, and the followers would refuse them. */
   boolean cannotSpread(LoadCase load) {
     return isSpread(load) && !system.servesAtAnyReplica();
   }
@@ -83,7 +83,7 @@ final class RunningSystem implements AutoCloseable {
     return load.workload().isAtAllReplicas() || (spread && load.workload().isForAnyReplica());
   }
 
-  /** Its delays, with the packets and fsyncs of some rounds. */
+  /** The delays of this system, with the packets and fsyncs of some rounds. */
   MeasuredDelays delays(Held packets, Held fsyncs) {
     return new MeasuredDelays(hosts.delays(), List.copyOf(probed), packets, fsyncs);
   }
@@ -92,7 +92,9 @@ final class RunningSystem implements AutoCloseable {
     return replicas.get(0).settings();
   }
 
-  /** One round, asked for where its workload says, and what it has cost the processes. */
+  /**
+   * Runs one round at the replicas that the workload names, and measures the cost to the processes.
+   */
   Measured round(LoadCase load, double seconds) throws InterruptedException {
     PeerProcess leader = awaitLeader();
     List<PeerProcess> followers = new ArrayList<>(replicas);
@@ -135,7 +137,7 @@ final class RunningSystem implements AutoCloseable {
     return SharedRound.run(all, load, seconds).sum();
   }
 
-  /** What a round gave, what an operation of it cost, and what was delayed in it. */
+  /** The result of a round, the cost of one operation, and the delayed packets and fsyncs. */
   record Measured(RoundResult result, Map<Cost, Double> costs, Held packets, Held fsyncs) {}
 
   private static List<Usage> usage(List<PeerProcess> of) throws InterruptedException {

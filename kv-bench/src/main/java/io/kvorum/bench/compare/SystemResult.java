@@ -9,12 +9,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What one system gave.
+ * The results of one system.
  *
- * @param settings how it was set up
- * @param results of the cases that it offers; a case is missing when it could not be measured
+ * @param settings the configuration of the system
+ * @param results of the cases that the system offers; a case is missing when it could not be
+ *     measured
  * @param costs of the same cases
- * @param delays that it really had
+ * @param delays that the system really had
  */
 record SystemResult(
     String system,
@@ -35,7 +36,7 @@ record SystemResult(
   }
 
   /**
-   * How many operations a second one core of the busiest replica does: what limits three hosts
+   * The operations per second of one core of the busiest replica. This rate limits three hosts
    * whose network and disks are fast enough.
    */
   Optional<Double> ofOneCore(LoadCase load) {

@@ -5,7 +5,8 @@
  *
  * <p>Each system runs in a process of its own for the whole run, idle while another is measured. A
  * case is measured on one system after the other before the next case, round after round, the order
- * of the systems turned by one each round: what the machine does meanwhile hits all of them alike.
+ * of the systems rotated by one each round, so that other activity on the machine affects all
+ * systems alike.
  *
  * <p>{@code kv bench page} makes a fixed list of runs, and writes their figures into the documents.
  */

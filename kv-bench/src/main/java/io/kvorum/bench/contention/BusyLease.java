@@ -33,7 +33,8 @@ import java.util.concurrent.atomic.LongAdder;
  * @param refused calls for a lock that failed
  * @param lost locks that were not held any more when they were to be released, or at the end
  * @param imported puts of the import that were committed
- * @param importRefused puts of the import that were refused; 0: it has not reached the limit
+ * @param importRefused puts of the import that were refused; 0 if the import has not reached the
+ *     limit
  */
 record BusyLease(
     int locks,
@@ -123,7 +124,7 @@ record BusyLease(
       return true;
     }
 
-    /** One thread with its part of the locks. Each lock has a new name, so no call must wait. */
+    /** One thread with its share of the locks. Each lock has a new name, so no call must wait. */
     private final class Caller {
 
       private final int number;

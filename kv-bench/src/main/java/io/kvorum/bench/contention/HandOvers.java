@@ -27,7 +27,7 @@ import java.util.function.ToDoubleFunction;
  * @param millis of one hand-over
  * @param entries of the log for one hand-over
  * @param putMillis of a lone put, made at each replica in turn as the releases are
- * @param leaderPutMillis of those at the leader
+ * @param leaderPutMillis of a lone put at the leader
  */
 record HandOvers(
     int waiters, double millis, double entries, double putMillis, double leaderPutMillis) {
@@ -37,7 +37,7 @@ record HandOvers(
   private static final long QUIET_MILLIS = 300;
   private static final double NANOS_OF_MILLI = 1e6;
 
-  /** The medians of some rounds, after one that does not count. */
+  /** The medians of some rounds, after a warm-up round. */
   static HandOvers measure(List<KvNode> nodes, int waiters, int rounds)
       throws InterruptedException {
     // No renewal falls into a round.

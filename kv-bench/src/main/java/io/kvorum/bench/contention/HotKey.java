@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  * Puts, adds and merges on one key.
  *
  * @param loneMerges of one caller at the leader
- * @param mergeShares each replica's part of the merges, the leader's first
+ * @param mergeShares each replica's share of the merges, the leader's first
  */
 record HotKey(
     CaseResult puts,

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** One replica, asked by the calls that wait. So each sender of the driver is one caller. */
+/** One replica, called through the blocking methods. So each sender of the driver is one caller. */
 final class WaitingCalls implements Target {
 
   private final ReplicatedKv kv;

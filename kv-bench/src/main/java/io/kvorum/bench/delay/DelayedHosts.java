@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hosts of one system's replicas, numbered from 0. With a delayed network each is a network
- * namespace that reaches the other hosts and nothing else. Without one all are this machine's
- * loopback. Nothing of them outlives this JVM and the replicas. Not thread-safe.
+ * namespace that reaches the other hosts and nothing else. Without a delayed network all hosts are
+ * this machine's loopback. Nothing of them outlives this JVM and the replicas. Not thread-safe.
  */
 public final class DelayedHosts implements AutoCloseable {
 
@@ -43,7 +43,7 @@ public final class DelayedHosts implements AutoCloseable {
   }
 
   /**
-   * Makes so many hosts.
+   * Makes {@code count} hosts.
    *
    * @throws IOException if this machine cannot, with the reason
    */
@@ -116,7 +116,7 @@ public final class DelayedHosts implements AutoCloseable {
     return List.copyOf(addresses);
   }
 
-  /** The words before a command that run it on this host. One such command at a time. */
+  /** The prefix that runs a command on this host. One such command at a time. */
   public List<String> commandPrefix(int host) {
     return List.copyOf(prefixes.get(host));
   }

@@ -16,12 +16,12 @@ public record Held(long count, long nanos) {
     return new Held(count + other.count, nanos + other.nanos);
   }
 
-  /** The part that came after an earlier reading. */
+  /** The increase since an earlier reading. */
   public Held since(Held earlier) {
     return new Held(count - earlier.count, nanos - earlier.nanos);
   }
 
-  /** The mean time for which one was held; 0 of none. */
+  /** The mean time for which a packet or fsync was held; 0 if there was none. */
   public double meanMillis() {
     return count == 0 ? 0 : nanos / 1e6 / count;
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.driver;
 
-/** The ways of asking a {@link Target}, one for each of its methods. */
+/** The kinds of request to a {@link Target}, one for each of its methods. */
 public enum Access {
   /** See {@link Target#put}. */
   PUT(true),
@@ -30,7 +30,7 @@ public enum Access {
     this.writes = writes;
   }
 
-  /** Whether it changes what is stored. */
+  /** Whether this kind of request changes the stored data. */
   boolean writes() {
     return writes;
   }

@@ -8,11 +8,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The block device that holds a folder, and what was written to it, as Linux counts it: by
- * whomever, the journal of the file system included. Where there is no such count, as on an overlay
- * or in memory, it says why and tells nothing.
+ * The block device that holds a folder, and the bytes written to it, as Linux counts them: by any
+ * process, including the journal of the file system. Where there is no such count, as on an overlay
+ * or in memory, this record gives the reason and no numbers.
  *
- * @param folder a folder on it
+ * @param folder a folder on the device
  * @param stat the file with the counts; null where there is none
  * @param source in one line for the reader of a report, what the bytes are or why there are none
  */
@@ -23,7 +23,7 @@ public record BlockDevice(Path folder, @Nullable Path stat, String source) {
   private static final int SECTORS_WRITTEN = 6;
   private static final long SYNC_MINUTES = 5;
 
-  /** The device of a folder that is there. */
+  /** The device of an existing folder. */
   public static BlockDevice of(Path folder) {
     long device;
     try {
@@ -76,8 +76,8 @@ public record BlockDevice(Path folder, @Nullable Path stat, String source) {
   }
 
   /**
-   * Bytes that the device was told to write since the system started, after all that the file
-   * system still held back was written; null where they are not counted.
+   * Syncs the file system, and returns the bytes written to the device since the system started;
+   * null where they are not counted.
    */
   public @Nullable Long settledBytes() throws IOException, InterruptedException {
     Path counts = stat;
@@ -93,7 +93,7 @@ public record BlockDevice(Path folder, @Nullable Path stat, String source) {
     return Math.multiplyExact(Long.parseLong(fields[SECTORS_WRITTEN]), SECTOR_BYTES);
   }
 
-  /* There is no way to this call from Java. */
+  /* Java has no API for this system call. */
   private void sync() throws IOException, InterruptedException {
     Process sync = new ProcessBuilder("sync", "-f", folder.toString()).inheritIO().start();
     if (!sync.waitFor(SYNC_MINUTES, TimeUnit.MINUTES)) {

@@ -4,7 +4,7 @@ package io.kvorum.bench.driver;
 import java.util.List;
 
 /**
- * All rounds of one case, and their middle.
+ * All rounds of one case, and their medians.
  *
  * @param perSecond median over the rounds
  * @param lowest the slowest round
@@ -22,7 +22,7 @@ public record CaseResult(
     Latency sinceSent,
     List<RoundResult> rounds) {
 
-  /** Of one or more rounds. */
+  /** Summarises one or more rounds. */
   public static CaseResult of(LoadCase load, List<RoundResult> rounds) {
     double[] rates = rounds.stream().mapToDouble(RoundResult::perSecond).sorted().toArray();
     return new CaseResult(

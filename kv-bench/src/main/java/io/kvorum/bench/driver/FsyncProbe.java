@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
-/** How long this disk takes to make a small append durable: what sync mode pays for each write. */
+/**
+ * How long this disk takes to make a small append durable: the cost that sync mode pays for each
+ * write.
+ */
 public final class FsyncProbe {
 
   private static final int ROUNDS = 500;
@@ -22,7 +25,7 @@ public final class FsyncProbe {
     return medianMicros(folder, ROUNDS);
   }
 
-  /** The same, of so many appends. */
+  /** As {@link #medianMicros(Path)}, over this number of appends. */
   public static double medianMicros(Path folder, int rounds) throws IOException {
     Path file = Files.createTempFile(folder, "fsync-", ".probe");
     long[] nanos = new long[rounds];

@@ -4,23 +4,23 @@ package io.kvorum.bench.driver;
 import java.util.Locale;
 
 /**
- * The same load without something and with it, in turns, so that whatever else the machine does
- * meets both. Who comes first changes from pair to pair.
+ * The same load without and with a feature, in alternating rounds, so that other activity on the
+ * machine affects both. The order changes from pair to pair.
  *
- * @param without requests in a second without it, at the median
- * @param with requests in a second with it, at the median
- * @param cost what it costs in percent: the median of what each pair says
+ * @param without requests in a second without the feature, at the median
+ * @param with requests in a second with the feature, at the median
+ * @param cost the cost of the feature in percent: the median over the pairs
  */
 public record InTurns(double without, double with, double cost) {
 
   /** One round of the load. */
   @FunctionalInterface
   public interface Round {
-    /** Runs it, and tells how many requests were answered in a second. */
+    /** Runs the round, and returns the number of responses per second. */
     double perSecond(boolean with) throws InterruptedException;
   }
 
-  /** Runs so many pairs. */
+  /** Runs this number of pairs of rounds. */
   public static InTurns run(int pairs, Round round) throws InterruptedException {
     double[] without = new double[pairs];
     double[] with = new double[pairs];

@@ -30,12 +30,12 @@ public final class Json {
     }
   }
 
-  /** What {@link #line} wrote; an IOException if it is not of that type. */
+  /** Parses the output of {@link #line}; throws IOException if it is not of that type. */
   public static <T> T read(String line, Class<T> type) throws IOException {
     return MAPPER.readValue(line, type);
   }
 
-  /** For a person, into a file. */
+  /** Writes the value to a file, formatted for people. */
   public static void write(Path file, Object value) throws IOException {
     Files.writeString(
         file, MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value) + "\n");

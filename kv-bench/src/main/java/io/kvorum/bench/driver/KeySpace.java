@@ -25,13 +25,13 @@ public final class KeySpace {
   /**
    * Keys 0 to {@code loaded - 1}.
    *
-   * @param loaded how many are there before the first round
+   * @param loaded how many keys exist before the first round
    */
   public KeySpace(int loaded) {
     this.loaded = loaded;
   }
 
-  /** How many are there before the first round. */
+  /** How many keys exist before the first round. */
   public int loaded() {
     return loaded;
   }
@@ -41,7 +41,7 @@ public final class KeySpace {
     return key(loaded + inserted.getAndIncrement());
   }
 
-  /** The key whose number is higher by so many. */
+  /** The key whose number is higher by {@code count}. */
   public static byte[] after(byte[] key, int count) {
     String digits = new String(key, PREFIX.length, KEY_BYTES - PREFIX.length, US_ASCII);
     return key(Long.parseLong(digits) + count);

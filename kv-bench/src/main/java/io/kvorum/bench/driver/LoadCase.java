@@ -2,15 +2,15 @@
 package io.kvorum.bench.driver;
 
 /**
- * One case: what is asked for, and how hard.
+ * One case: a workload and its intensity.
  *
- * @param inFlight closed loop: how many requests are under way at any time; open loop: how many may
- *     be, those above it are sent late
+ * @param inFlight closed loop: how many requests are under way at any time; open loop: the limit of
+ *     requests under way, beyond which requests are sent late
  * @param perSecond open loop: how many requests are due in a second; 0 for a closed loop
  */
 public record LoadCase(Workload workload, int inFlight, int perSecond) {
 
-  /** What may be under way in an open loop. */
+  /** The limit of requests under way in an open loop. */
   private static final int OPEN_IN_FLIGHT = 1_024;
 
   /** A closed loop. */

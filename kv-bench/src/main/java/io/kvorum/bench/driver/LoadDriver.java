@@ -22,7 +22,7 @@ public final class LoadDriver {
   private final AtomicLong seeds;
   private final Time time;
 
-  /** Used again from round to round, and no reason to keep the JVM. */
+  /** Reused from round to round. These threads do not keep the JVM alive. */
   private final ExecutorService senders = Executors.newCachedThreadPool(LoadDriver::sender);
 
   /**

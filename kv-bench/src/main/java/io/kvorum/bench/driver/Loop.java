@@ -17,7 +17,10 @@ final class Loop {
   private final Requests requests;
   private final Time time;
 
-  /** Between two requests that are due; 0 in a closed loop, where one is due whenever one ends. */
+  /**
+   * The interval between two due requests; 0 in a closed loop, where a request is due whenever
+   * another request ends.
+   */
   private final double intervalNanos;
 
   private final BlockingQueue<Slot> ended = new LinkedBlockingQueue<>();
@@ -92,7 +95,7 @@ final class Loop {
     }
   }
 
-  /** When the next request is due: a matter of the clock, not of the answers. */
+  /** When the next request is due. This depends on the clock, not on the responses. */
   private long due() {
     return begin + Math.round(sent * intervalNanos);
   }
@@ -103,7 +106,10 @@ final class Loop {
     slot.send(requests.next(), target, due);
   }
 
-  /** Waits for one request to end, and takes all that have; false if none did until then. */
+  /**
+   * Waits for one request to end, and takes all requests that have ended; false if none ended
+   * before the deadline.
+   */
   private boolean takeUntil(long deadline) throws InterruptedException {
     Slot slot = time.poll(ended, deadline);
     boolean any = slot != null;

@@ -16,7 +16,7 @@ import java.util.Locale;
 public record Machine(
     String date, int cores, long memoryGib, String system, String java, double fsyncMicros) {
 
-  /** This one, now. */
+  /** This machine, now. */
   public static Machine here(double fsyncMicros) {
     long bytes =
         ManagementFactory.getOperatingSystemMXBean()
@@ -42,7 +42,7 @@ public record Machine(
     return date + ", " + withoutDate();
   }
 
-  /** The same for a document, which names the commit instead. */
+  /** As {@link #toString}, without the date, for a document that names the commit instead. */
   public String withoutDate() {
     return String.format(
         Locale.ROOT,

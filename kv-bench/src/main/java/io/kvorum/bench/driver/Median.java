@@ -3,12 +3,12 @@ package io.kvorum.bench.driver;
 
 import java.util.Arrays;
 
-/** The middle of some numbers. */
+/** The median of some numbers. */
 public final class Median {
 
   private Median() {}
 
-  /** The middle one; of an even number the mean of the two in the middle; NaN of none. */
+  /** The middle value; for an even count the mean of the two middle values; NaN for no values. */
   public static double of(double... values) {
     if (values.length == 0) {
       return Double.NaN;

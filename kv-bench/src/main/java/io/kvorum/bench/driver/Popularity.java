@@ -10,8 +10,8 @@ import org.apache.commons.rng.sampling.distribution.SharedStateDiscreteSampler;
  * Which key number is asked for next. Not thread-safe.
  *
  * <p>Zipfian as in YCSB: the key of popularity {@code r} is asked for in proportion to {@code
- * r^-0.99}, and a hash (FNV-1a, 64 bits) spreads the popular ones over the key space, so that they
- * are not neighbours. Two may fall on the same key.
+ * r^-0.99}, and a hash (FNV-1a, 64 bits) spreads the popular keys over the key space, so that they
+ * are not neighbours. Two ranks may fall on the same key.
  */
 final class Popularity {
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** One request of a workload. */
 sealed interface Request {
 
-  /** Hands it to the system. */
+  /** Sends the request to the system. */
   CompletableFuture<?> send(Target target);
 
   /** Whether this is an answer that a system with the loaded keys can give. */

@@ -73,7 +73,7 @@ final class Requests {
 
   private Request longScan() {
     int limit = Workload.SCANNED_ENTRIES;
-    int last = Math.max(0, keys.loaded() - limit); // from here on there are that many
+    int last = Math.max(0, keys.loaded() - limit); // from here on, a full scan still fits
     int fewest = Math.min(limit, keys.loaded());
     return new Request.Scan(KeySpace.key(random.nextInt(last + 1)), limit, fewest);
   }

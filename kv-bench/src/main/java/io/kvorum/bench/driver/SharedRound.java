@@ -11,7 +11,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * A round whose callers are dealt out to the replicas, beginning with the first.
+ * A round whose callers are distributed over the replicas, beginning with the first.
  *
  * @param parts of each replica that has got callers
  */

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Counts what one thread saw in one round. Not thread-safe. */
+/** Counts the results of one thread in one round. Not thread-safe. */
 final class Tally {
 
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A running system, asked through its asynchronous interface as one of its users would.
+ * A running system, called through its asynchronous interface as one of its users would.
  *
  * <p>Methods may be called from several threads, and do not wait for the outcome. A future
  * completes normally only when the request was carried out: writes durable as the system promises,
@@ -17,10 +17,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Target extends AutoCloseable {
 
-  /** What it can be asked for; anything else is refused. */
+  /** The kinds of request that the system supports; any other kind is refused. */
   Set<Access> offers();
 
-  /** What a reader must know of how it was set up, in the order to show it. */
+  /** The settings that the reader of a report must know, in display order. */
   Map<String, String> settings();
 
   /**
@@ -30,7 +30,10 @@ public interface Target extends AutoCloseable {
    */
   default void beforeRound() throws InterruptedException {}
 
-  /** Whether requests for the leader are to be made here. One that finds the leader says yes. */
+  /**
+   * Whether requests for the leader are to be made here. A target that finds the leader itself
+   * returns true.
+   */
   default boolean leads() {
     return true;
   }
@@ -38,22 +41,28 @@ public interface Target extends AutoCloseable {
   /** Writes one value. */
   CompletableFuture<?> put(byte[] key, byte[] value);
 
-  /** Writes all of them as one commit. */
+  /** Writes all entries as one commit. */
   default CompletableFuture<?> batch(List<Entry> entries) {
     return notOffered(Access.BATCH);
   }
 
-  /** Reads the keys, and replaces all of them if none has changed meanwhile; tries until it did. */
+  /**
+   * Reads the keys, and replaces all of them if none has changed meanwhile; retries until it
+   * succeeds.
+   */
   default CompletableFuture<?> compareAndSet(List<byte[]> keys, byte[] value) {
     return notOffered(Access.COMPARE_AND_SET);
   }
 
-  /** Adds one to a counter, in the best way that the system has; tries until it did. */
+  /** Adds one to a counter, in the best way that the system has; retries until it succeeds. */
   default CompletableFuture<?> add(String counter) {
     return notOffered(Access.ADD);
   }
 
-  /** Reads a number and writes the next one if it has not changed; tries until it did. */
+  /**
+   * Reads a number and writes the next number if the first has not changed; retries until it
+   * succeeds.
+   */
   default CompletableFuture<?> merge(String key) {
     return notOffered(Access.MERGE);
   }
@@ -68,14 +77,15 @@ public interface Target extends AutoCloseable {
     return notOffered(Access.GET);
   }
 
-  /**
-   * The value, linearizable, asked for at a replica that does not lead; null when there is none.
-   */
+  /** The value, linearizable, read at a replica that does not lead; null when there is none. */
   default CompletableFuture<?> followerGet(byte[] key) {
     return notOffered(Access.FOLLOWER_GET);
   }
 
-  /** The value, linearizable as long as clocks behave; null when there is none. */
+  /**
+   * The value from a leader-lease read, linearizable as long as clocks behave; null when there is
+   * none.
+   */
   default CompletableFuture<?> leaseGet(byte[] key) {
     return notOffered(Access.LEASE_GET);
   }

@@ -23,7 +23,7 @@ interface Time {
         }
       };
 
-  /** Now, since an arbitrary moment. */
+  /** The current time, counted from an arbitrary origin. */
   long nanos();
 
   /** Takes the head of the queue; null if the queue is still empty at the deadline. */

@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** Versions of what is measured, as the build knew them. */
+/** The versions of the measured software, as the build knew them. */
 public final class Versions {
 
   private Versions() {}

@@ -5,19 +5,20 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What is asked for. Keys are chosen uniformly, but for the workloads of YCSB, which choose them by
- * a zipfian distribution: Cooper et al., "Benchmarking Cloud Serving Systems with YCSB", SoCC 2010,
- * table 2, and the files {@code workloads/workload[a-f]} of its repository. Other than there a
- * value has 100 bytes and not ten fields of 100, and keys that a run inserts are met by scans only.
+ * The requests of a case. Keys are chosen uniformly, except in the workloads of YCSB, which choose
+ * them by a zipfian distribution: Cooper et al., "Benchmarking Cloud Serving Systems with YCSB",
+ * SoCC 2010, table 2, and the files {@code workloads/workload[a-f]} of its repository. Unlike in
+ * YCSB, a value has 100 bytes and not ten fields of 100, and keys that a run inserts are met by
+ * scans only.
  */
 public enum Workload {
   /** One value of a loaded key is written. */
   PUT("put"),
   /** A linearizable read of a loaded key. */
   GET("get"),
-  /** The same at a follower. */
+  /** A linearizable read of a loaded key at a follower. */
   FOLLOWER_GET("follower-get"),
-  /** A read of a loaded key by the leader's lease. */
+  /** A leader-lease read of a loaded key. */
   LEASE_GET("lease-get"),
   /** 100 values in one commit. */
   BATCH("batch-100"),
@@ -58,22 +59,22 @@ public enum Workload {
     this.text = text;
   }
 
-  /** Whether that system can be asked for it. */
+  /** Whether the target supports this workload. */
   public boolean isOfferedBy(Target target) {
     return target.offers().containsAll(needs());
   }
 
-  /** Whether it changes what is stored. */
+  /** Whether this workload changes the stored data. */
   public boolean writes() {
     return needs().stream().anyMatch(Access::writes);
   }
 
-  /** Whether it is for a replica that does not lead. */
+  /** Whether this workload is for a replica that does not lead. */
   public boolean isAtFollower() {
     return this == FOLLOWER_GET;
   }
 
-  /** Whether it is about coordination, so that its callers belong on all replicas. */
+  /** Whether this workload is about coordination, so that its callers belong on all replicas. */
   public boolean isAtAllReplicas() {
     return switch (this) {
       case HOT_PUT, COUNTER, MERGE, LOCK, MANY_LOCKS -> true;
@@ -81,7 +82,7 @@ public enum Workload {
     };
   }
 
-  /** Whether any replica may be asked for it: it names neither the leader nor a follower. */
+  /** Whether any replica may serve this workload: it names neither the leader nor a follower. */
   public boolean isForAnyReplica() {
     return this != FOLLOWER_GET && this != LEASE_GET;
   }

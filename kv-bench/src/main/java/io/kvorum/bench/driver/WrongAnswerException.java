@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.driver;
 
-/** A system answered what cannot be true. */
+/** A system gave a response that cannot be correct. */
 public final class WrongAnswerException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  /** With what was wrong. */
+  /** The message says what was wrong. */
   public WrongAnswerException(String message) {
     super(message);
   }

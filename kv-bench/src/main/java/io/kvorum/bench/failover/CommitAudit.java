@@ -13,8 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * Compares what was acknowledged with what a watch shows, for keys that are written once each.
- * Acknowledgements may come from any thread; events are observed, and the verdict is taken, by one.
+ * Compares the acknowledged writes with the events of a watch, for keys that are written once each.
+ * Acknowledgements may come from any thread; events are observed, and the verdict is taken, by one
+ * thread.
  */
 final class CommitAudit {
 
@@ -22,12 +23,13 @@ final class CommitAudit {
   private final Map<String, List<Long>> committed = new HashMap<>();
 
   /**
-   * What became of the writes.
+   * The fate of the writes.
    *
-   * @param acknowledged how many were
-   * @param lost of them, in no commit
-   * @param twice of them, in more than one commit
-   * @param elsewhere of them, in a commit, but in none at the timestamp that was told
+   * @param acknowledged the number of acknowledged writes
+   * @param lost acknowledged writes that are in no commit
+   * @param twice acknowledged writes that are in more than one commit
+   * @param elsewhere acknowledged writes that are in a commit, but not at the acknowledged
+   *     timestamp
    */
   record Verdict(long acknowledged, long lost, long twice, long elsewhere) {
 
@@ -46,7 +48,7 @@ final class CommitAudit {
     return acknowledged.values().stream().mapToLong(Long::longValue).max().orElse(0);
   }
 
-  /** A watch of everything has shown this. */
+  /** Records an event of a watch of all keys. */
   void observe(CommitEvent event) {
     for (Change change : event.changes()) {
       if (change instanceof Change.Put put) {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** {@code kv bench failover}: makes every {@link Fault} and reports. */
+/** {@code kv bench failover}: injects every {@link Fault} and reports. */
 @Command(
     name = "failover",
     mixinStandardHelpOptions = true,

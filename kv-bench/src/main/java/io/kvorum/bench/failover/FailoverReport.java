@@ -4,5 +4,5 @@ package io.kvorum.bench.failover;
 import io.kvorum.bench.driver.Machine;
 import java.util.List;
 
-/** All that a run has found. */
+/** The results of a run. */
 record FailoverReport(Machine machine, List<FaultResult> faults, CommitAudit.Verdict writes) {}

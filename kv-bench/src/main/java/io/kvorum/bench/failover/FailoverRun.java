@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Makes faults on one group, one after the other, and measures what they cost. */
+/** Injects faults into one group, one after the other, and measures what they cost. */
 final class FailoverRun {
 
   private static final int WRITERS = 4;
@@ -68,7 +68,7 @@ final class FailoverRun {
     }
   }
 
-  /** Shows the audit what was committed since it was last called: history is kept for minutes. */
+  /** Shows the audit the commits since the last call: history is kept for minutes. */
   private void observe() {
     String id = cluster.awaitLeader();
     long newest = audit.newestAcknowledged();

@@ -5,7 +5,7 @@ import io.kvorum.testkit.process.ProcessCluster;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** What happens to a group. */
+/** A fault that is injected into a group. */
 enum Fault {
   KILL_LEADER("kill -9 of the leader") {
     @Override
@@ -55,10 +55,10 @@ enum Fault {
     return text;
   }
 
-  /** Makes it. */
+  /** Injects the fault. */
   abstract void begin(ProcessCluster cluster, String leader) throws InterruptedException;
 
-  /** Mends what does not mend itself, after the measurement. */
+  /** Repairs the fault after the measurement, unless it repairs itself. */
   void end(ProcessCluster cluster, String leader) {}
 
   /** A replica that the fault does not hit, where writers write. */

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What one kind of fault cost.
+ * The cost of one kind of fault.
  *
- * @param fault which one
+ * @param fault the name of the fault
  * @param pausesMillis of each try, the longest time without an acknowledged write
  * @param elections of each try, how many terms began
  */

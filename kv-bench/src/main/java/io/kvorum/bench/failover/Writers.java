@@ -42,17 +42,19 @@ final class Writers implements AutoCloseable {
         audit.acknowledge(key, timestamp);
         ends.add(System.nanoTime());
       } catch (KvException e) {
-        // Not acknowledged, so nothing is owed: the pause that it makes is what is measured.
+        // Not acknowledged, so nothing is promised. The resulting pause is the measured figure.
       }
     }
   }
 
-  /** How many writes were acknowledged after a moment of {@link System#nanoTime}. */
+  /** How many writes were acknowledged after this value of {@link System#nanoTime}. */
   long acknowledgedSince(long nanos) {
     return ends.stream().filter(end -> end - nanos > 0).count();
   }
 
-  /** The longest time without an acknowledgement that had not ended before a moment, in nanos. */
+  /**
+   * The longest time without an acknowledgement that had not ended before {@code since}, in nanos.
+   */
   long longestPause(long since) {
     List<Long> sorted = ends.stream().sorted().toList();
     long longest = 0;

@@ -4,9 +4,9 @@
  * is killed, paused, or hands over, and whether anything acknowledged is lost or applied twice.
  *
  * <p>Writers at the replicas that stay write one unique key after the other. The figure is the
- * longest pause between two acknowledgements, of any of them, around the fault. A watch from the
- * first commit on is the judge at the end: every acknowledged key must have been written once, at
- * the timestamp that was acknowledged.
+ * longest pause between two acknowledgements, of any writer, around the fault. A watch from the
+ * first commit on checks the result at the end: every acknowledged key must have been written once,
+ * at the timestamp that was acknowledged.
  */
 @NullMarked
 package io.kvorum.bench.failover;

@@ -21,7 +21,7 @@ import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 
-/** Writes and answers to bytes and back. An operation is one put. */
+/** Encodes and decodes writes and replies. An operation is one put. */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -39,35 +39,35 @@ public class Codec {
 
   private int next;
 
-  /** A put to what a node keeps until it is proposed. */
+  /** Encodes a put into the form that a node keeps until it is proposed. */
   @Benchmark
   public CommandPart encode() {
     next = (next + 1) % puts.size();
     return Writes.encode(puts.get(next));
   }
 
-  /** Those that wait to the bytes of one log entry, with the leader's clock. */
+  /** Joins the waiting commands into the bytes of one log entry, with the leader's clock. */
   @Benchmark
   @OperationsPerInvocation(Writes.GROUP)
   public ByteString join() {
     return Commands.stamp(CommandPart.join(parts), 1, 1);
   }
 
-  /** The bytes of a log entry to commands. */
+  /** Decodes the bytes of a log entry into commands. */
   @Benchmark
   @OperationsPerInvocation(Writes.GROUP)
   public Command decode() {
     return Commands.decode(command);
   }
 
-  /** The outcomes of an entry to bytes. */
+  /** Encodes the outcomes of an entry. */
   @Benchmark
   @OperationsPerInvocation(Writes.GROUP)
   public ByteString encodeReply() {
     return Replies.encode(reply);
   }
 
-  /** And back. */
+  /** Decodes the outcomes of an entry. */
   @Benchmark
   @OperationsPerInvocation(Writes.GROUP)
   public Reply decodeReply() {

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code kv bench fsm}: measures every part of a write's way, and reports. */
+/** {@code kv bench fsm}: measures every stage of the write path, and reports. */
 @Command(
     name = "fsm",
     mixinStandardHelpOptions = true,

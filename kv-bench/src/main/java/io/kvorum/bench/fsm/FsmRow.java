@@ -9,7 +9,7 @@ import org.openjdk.jmh.results.Result;
 import org.openjdk.jmh.results.RunResult;
 
 /**
- * A part of a write's way.
+ * A stage of the write path.
  *
  * @param name as it stands in the table
  * @param benchmark {@code Class.method}

@@ -30,9 +30,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Threads;
 
 /**
- * A group of commands carried out on a store with 100,000 keys, as the apply thread does it, in
- * nosync mode. An operation is one request; making it is part of it. Each thread has a store of its
- * own, as a replica has.
+ * A batch of commands carried out on a store with 100,000 keys, as the apply thread does it, in
+ * nosync mode. An operation is one request; creating the request is included. Each thread has a
+ * store of its own, as a replica has.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -75,14 +75,14 @@ public class StateMachine {
     return apply(writes.puts(true));
   }
 
-  /** Puts over keys that are there. */
+  /** Puts over existing keys. */
   @Benchmark
   @OperationsPerInvocation(Writes.GROUP)
   public List<Outcome> putExisting() {
     return apply(writes.puts(false));
   }
 
-  /** The same on three stores at once, as three replicas on one machine do. */
+  /** Puts over existing keys on three stores at once, as three replicas on one machine do. */
   @Benchmark
   @Threads(3)
   @OperationsPerInvocation(Writes.GROUP)
@@ -90,7 +90,10 @@ public class StateMachine {
     return apply(writes.puts(false));
   }
 
-  /** Transactions over three keys; of two that meet in a group, the second is refused. */
+  /**
+   * Transactions over three keys; of two transactions that conflict in a batch, the second is
+   * refused.
+   */
   @Benchmark
   @OperationsPerInvocation(Writes.GROUP)
   public List<Outcome> transaction() {

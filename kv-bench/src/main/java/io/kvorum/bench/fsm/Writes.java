@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** The writes of one session, as a node makes them. */
+/** The writes of one outcome record, as a node makes them. */
 final class Writes {
 
   static final int GROUP = 64;
 
-  /** How many keys are written over and over: those that are fresh first. */
+  /** How many keys are overwritten again and again. These are the first of the fresh keys. */
   static final int KEYS = 100_000;
 
   private static final int KEYS_OF_A_TRANSACTION = 3;
@@ -30,7 +30,10 @@ final class Writes {
     this.session = session;
   }
 
-  /** Puts of keys that are there once {@link #KEYS} fresh ones were put, or were never. */
+  /**
+   * Puts of new keys if {@code fresh}; otherwise puts of keys that exist once {@link #KEYS} fresh
+   * keys were put.
+   */
   List<Request> puts(boolean fresh) {
     List<Request> group = new ArrayList<>(GROUP);
     for (int i = 0; i < GROUP; i++) {
@@ -54,7 +57,7 @@ final class Writes {
     return group;
   }
 
-  /** What a node keeps of a write until it is proposed. */
+  /** The form in which a node keeps a write until it is proposed. */
   static CommandPart encode(Request request) {
     Request.Once once = (Request.Once) request;
     return CommandPart.once(

@@ -31,7 +31,7 @@ record FsyncCase(SyncMode mode, int replicas, int writers) {
   private static final int VALUE_BYTES = 100;
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  /** Measures it on a fresh group in {@code folder}. */
+  /** Measures this case on a fresh group in {@code folder}. */
   FsyncResult run(Path folder, BlockDevice device, double seconds)
       throws IOException, InterruptedException {
     try (LocalCluster cluster =
@@ -55,7 +55,7 @@ record FsyncCase(SyncMode mode, int replicas, int writers) {
     }
   }
 
-  /* What is applied but not in a table file yet belongs to the writes before, not to those after. */
+  /* Applied data that is not in a table file yet counts for the earlier writes, not the later. */
   private static @Nullable Long settledBytes(LocalCluster cluster, BlockDevice device)
       throws IOException, InterruptedException {
     cluster.awaitConverged();

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * A run.
  *
  * @param deviceBytes what the bytes are, or why there are none
- * @param rounds of each case, of which the one with the median throughput is told
+ * @param rounds of each case, of which the round with the median throughput is reported
  * @param seconds of each round
  */
 record FsyncReport(

@@ -6,11 +6,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one case cost.
+ * The cost of one case.
  *
  * @param writes that were acknowledged
  * @param entries of the log that were committed for them; several writes may share one
- * @param seconds in which they were
+ * @param seconds in which they were committed
  * @param syncs in these seconds, all replicas together
  * @param deviceBytes of all replicas together, until everything was in table files and on the
  *     device; null where they are not counted

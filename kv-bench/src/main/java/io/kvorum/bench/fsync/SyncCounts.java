@@ -5,7 +5,7 @@ import io.kvorum.raft.RaftLogIo;
 import io.kvorum.store.rocks.db.StoreIo;
 
 /**
- * What this process has synced.
+ * The syncs of this process.
  *
  * @param raftLog syncs of Raft logs
  * @param storeLog syncs of RocksDB's write-ahead logs

@@ -52,7 +52,7 @@ record PutCost(int perGroup, Busiest three, Busiest six) {
   record Busiest(double microsPerPut, double perSecond, long errors) {}
 
   /**
-   * @param logs gets what the processes print
+   * @param logs receives the output of the processes
    */
   static PutCost measure(Path folder, Path logs, int perGroup, Schedule schedule)
       throws IOException, InterruptedException {

@@ -8,12 +8,13 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A {@code getAll} of two keys in two groups, in a store of few groups and in one of many. The
+ * A {@code getAll} of two keys in two groups, in a store of few groups and in a store of many. The
  * callers keep the processors busy, so the cost of a read is the inverse of the rate, and includes
- * that of idle groups.
+ * the cost of idle groups.
  *
  * @param before with few groups, before the many have started
- * @param after the same when they have ended, so that a JVM that warms up favours neither
+ * @param after with few groups, after the many have ended, so that a JVM that warms up favours
+ *     neither
  */
 record ReadCost(int fewGroups, int manyGroups, Rate before, Rate many, Rate after) {
 

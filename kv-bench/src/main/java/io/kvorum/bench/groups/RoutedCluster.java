@@ -37,12 +37,12 @@ final class RoutedCluster implements AutoCloseable {
   private static final int NODES = 3;
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  /** So many that two callers hardly ever meet. */
+  /** Enough keys that two callers hardly ever collide. */
   private static final int KEYS = 1_000_000;
 
   private final LocalCluster cluster;
 
-  /** What a caller does again and again, each time with another key and value. */
+  /** The call that a caller repeats, each time with another key and value. */
   interface Call {
     void make(ReplicatedKv kv, byte[] key, byte[] value);
   }
@@ -172,7 +172,7 @@ final class RoutedCluster implements AutoCloseable {
     }
   }
 
-  /** Makes the call in the driver's thread, in the place of each put. */
+  /** Makes the call in the driver's thread, instead of each put. */
   private record Caller(ReplicatedKv kv, Call call) implements Target {
 
     @Override

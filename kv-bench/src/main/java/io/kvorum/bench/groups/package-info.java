@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code kv bench groups}: what a store over several groups costs. Each figure is a ratio to a
+ * {@code kv bench groups}: the cost of a store over several groups. Each figure is a ratio to a
  * control of the same run.
  *
  * <p>Transactions and reads run on three nodes in this JVM, with a thread for each caller and

@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** What the commands of {@code kv bench} need of picocli. */
+/** The picocli support that the commands of {@code kv bench} share. */
 public abstract class BenchCommand {
 
   @Spec private @Nullable CommandSpec spec;

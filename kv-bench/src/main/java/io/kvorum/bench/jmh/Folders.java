@@ -13,25 +13,25 @@ public final class Folders {
 
   private Folders() {}
 
-  /** Deletes a folder with all that is in it; one that is not there is fine. */
+  /** Deletes a folder with its content, if it exists. */
   public static void delete(Path folder) throws IOException {
     if (!Files.exists(folder)) {
       return;
     }
     List<Path> inside;
     try (Stream<Path> walk = Files.walk(folder)) {
-      inside = walk.sorted(Comparator.reverseOrder()).toList(); // what is inside comes first
+      inside = walk.sorted(Comparator.reverseOrder()).toList(); // a folder's content comes first
     }
     for (Path path : inside) {
       Files.deleteIfExists(path);
     }
   }
 
-  /** Copies a folder with all that is in it to a place where nothing is. */
+  /** Copies a folder with its content to a path that does not exist. */
   public static void copy(Path folder, Path target) throws IOException {
     List<Path> inside;
     try (Stream<Path> walk = Files.walk(folder)) {
-      inside = walk.toList(); // a folder comes before what is in it
+      inside = walk.toList(); // a folder comes before its content
     }
     for (Path path : inside) {
       Files.copy(path, target.resolve(folder.relativize(path).toString()));

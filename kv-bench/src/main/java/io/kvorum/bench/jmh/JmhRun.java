@@ -101,7 +101,9 @@ public final class JmhRun {
     }
   }
 
-  /** Refuses an option's value unless it is allowed, with a sentence that says what is. */
+  /**
+   * Refuses an option's value unless it is allowed, with a sentence that names the allowed values.
+   */
   public void check(boolean allowed, String sentence) {
     if (!allowed) {
       throw new ParameterException(spec().commandLine(), sentence);

@@ -36,7 +36,7 @@ public final class RunFolders {
   private @Nullable CommandSpec spec;
 
   /**
-   * Where a run keeps its things.
+   * The folders of a run.
    *
    * @param results the folder of the results
    * @param stores the folder in which stores are made

@@ -3,7 +3,7 @@ package io.kvorum.bench.jmh;
 
 import java.util.Locale;
 
-/** What JMH measured, as text. */
+/** Formats the results of JMH as text. */
 public final class Scores {
 
   private Scores() {}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the benchmarks that run under JMH share: their options, folders and failure. Folders,
- * failure and the base of the commands are those of other benchmarks too.
+ * The options, folders and exception that the benchmarks under JMH share. Other benchmarks also use
+ * the folders, the exception and the base class of the commands.
  */
 @NullMarked
 package io.kvorum.bench.jmh;

@@ -24,7 +24,7 @@ final class Bytes extends InputStream {
   private long at;
 
   /**
-   * @param value tells it from all others
+   * @param value a number that distinguishes this value from all others
    */
   Bytes(long value, long length) {
     this.value = value;

@@ -129,7 +129,7 @@ public final class LargeCommand extends BenchCommand implements Callable<Integer
     }
   }
 
-  /** Writes as many at once as the options say; the same keys each time. */
+  /** Writes as many values at once as the options say; the same keys each time. */
   private void write(KvorumTarget target, BooleanSupplier goOn) {
     ExecutorService threads = Executors.newFixedThreadPool(values);
     try {

@@ -23,7 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
-/** Kvorum, asked through the interface that its users have. */
+/** Kvorum, called through its public interface. */
 public abstract class KvTarget implements Target {
 
   private static final Duration LEASE = Duration.ofSeconds(10);
@@ -33,13 +33,13 @@ public abstract class KvTarget implements Target {
   private final ExecutorService holders = Executors.newCachedThreadPool();
   private @Nullable Lease lease; // guarded by this
 
-  /** The replica that is asked. */
+  /** The store of the replica that receives the requests. */
   protected abstract ReplicatedKv kv();
 
   /** A replica that does not lead. */
   protected abstract ReplicatedKv followerKv();
 
-  /** What is measured, for the reader of a report. */
+  /** The measured software, for the reader of a report. */
   protected static String version() {
     return Versions.of("kvorum")
         + ", Ratis "
@@ -119,7 +119,7 @@ public abstract class KvTarget implements Target {
     return followerKv().getAsync(key);
   }
 
-  /* With a lease nothing is asked of others, so the call that waits is the one to take. */
+  /* A leader-lease read contacts no other replica, so the blocking call is the right choice. */
   @Override
   public CompletableFuture<?> leaseGet(byte[] key) {
     return CompletableFuture.completedFuture(kv().get(key, ReadOptions.lease()));

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** A cluster of Kvorum in this JVM, asked at its leader. */
+/** A cluster of Kvorum in this JVM, called at its leader. */
 public final class KvorumTarget extends KvTarget {
 
   // KvNode's default. LocalCluster's is shorter, and two busy cores must not cause elections.
@@ -34,12 +34,12 @@ public final class KvorumTarget extends KvTarget {
     this.followerKv = replicas > 1 ? cluster.awaitFollower().kv() : kv;
   }
 
-  /** Starts one; all its directories are in the folder. */
+  /** Starts a cluster; all its directories are in the folder. */
   public static KvorumTarget start(Path folder, int replicas, SyncMode mode) {
     return start(folder, replicas, mode, builder -> {});
   }
 
-  /** The same with more settings. */
+  /** Starts a cluster with more settings. */
   public static KvorumTarget start(
       Path folder, int replicas, SyncMode mode, Consumer<KvNode.Builder> settings) {
     LocalCluster cluster =

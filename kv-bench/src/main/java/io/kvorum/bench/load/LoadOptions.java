@@ -15,7 +15,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** What load is put on, how hard and for how long: options of every command that puts load. */
+/**
+ * The workloads, their intensity and their duration: options of every command that generates load.
+ */
 public final class LoadOptions {
 
   private static final int MAX_IN_FLIGHT = 4_096;
@@ -106,7 +108,7 @@ public final class LoadOptions {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec spec;
 
-  /** Refuses what is not allowed. */
+  /** Refuses values that are not allowed. */
   public void check() {
     range("--keys", keys, FEWEST_KEYS, MOST_KEYS);
     range("--rounds", rounds, 1, MAX_ROUNDS);
@@ -159,7 +161,7 @@ public final class LoadOptions {
     return threads;
   }
 
-  /** Of keys and values. */
+  /** The seed of keys and values. */
   public long seed() {
     return seed;
   }
@@ -174,7 +176,9 @@ public final class LoadOptions {
     }
   }
 
-  /** Refuses an option's value unless it is allowed, with a sentence that says what is. */
+  /**
+   * Refuses an option's value unless it is allowed, with a sentence that names the allowed values.
+   */
   public void check(boolean allowed, String sentence) {
     if (!allowed) {
       throw new ParameterException(spec().commandLine(), sentence);

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What {@code kv bench load} writes as JSON.
+ * The report that {@code kv bench load} writes as JSON.
  *
  * @param settings of the system that was measured
  * @param keys loaded before the first round

@@ -24,8 +24,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * {@code kv bench metrics}: the same load with and without metrics, in turns, so that whatever else
- * the machine does meets both.
+ * {@code kv bench metrics}: the same load with and without metrics, in turns, so that other
+ * activity on the machine affects both.
  */
 @Command(
     name = "metrics",

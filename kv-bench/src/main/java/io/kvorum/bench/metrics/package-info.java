@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What it costs a cluster that its metrics are taken: {@code kv bench metrics}. */
+/** The cost of collecting a cluster's metrics: {@code kv bench metrics}. */
 @NullMarked
 package io.kvorum.bench.metrics;
 

@@ -4,13 +4,13 @@ package io.kvorum.bench.mirror;
 import java.util.Locale;
 
 /**
- * What was measured.
+ * The result of a measurement.
  *
  * @param loadMillis until the mirror was complete
  * @param getNanos of one get from the mirror
  * @param sortedMapNanos of one get from a ConcurrentSkipListMap
  * @param changesPerSecond committed while the mirror followed
- * @param delayMillis from the answer to a put until the mirror shows it, at the median
+ * @param delayMillis from the response to a put until the mirror shows it, at the median
  * @param longDelayMillis the same, at the 99th percentile
  */
 record MirrorResult(

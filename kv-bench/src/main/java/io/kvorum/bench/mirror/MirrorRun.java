@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
-/** One measurement; the package says how. */
+/** One measurement; the package documentation describes the method. */
 final class MirrorRun {
 
   private static final int PUT_TOGETHER = 10_000;

@@ -39,7 +39,7 @@ final class Echo implements AutoCloseable {
     }
   }
 
-  /** The median time of so many round trips to an echo. */
+  /** The median time of {@code rounds} round trips to an echo. */
   static double medianMicros(String host, int port, int rounds) throws IOException {
     try (Socket socket = new Socket()) {
       socket.setTcpNoDelay(true);

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a process answers; one of the five is there. */
+/** The response of a process; exactly one of the five components is set. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 record PeerLine(
     @Nullable Ready ready,
@@ -21,7 +21,7 @@ record PeerLine(
   record Ready(Map<String, String> settings, List<Workload> workloads, int echoPort) {}
 
   /**
-   * How the replica is.
+   * The state of the replica.
    *
    * @param leads whether requests for the leader are to be made here
    * @param usage since it was started

@@ -33,7 +33,7 @@ public final class PeerMain {
   /** Ends the JVM when stdin ends, with 0, or with 1 if the system could not be started. */
   public static void main(String[] arguments) throws IOException {
     PrintStream answers = System.out;
-    System.setOut(System.err); // what systems print is no answer
+    System.setOut(System.err); // the system's output must not mix with the answers
     PeerStart start = Json.read(arguments[0], PeerStart.class);
     // Some systems leave threads behind, so the JVM is ended.
     System.exit(new PeerMain(answers).serve(start));

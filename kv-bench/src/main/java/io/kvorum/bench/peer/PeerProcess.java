@@ -44,9 +44,9 @@ public final class PeerProcess implements AutoCloseable {
   /**
    * Starts a process. Nothing may be asked before {@link #awaitReady}.
    *
-   * @param prefix the words before its command that run it on its host
+   * @param prefix the command prefix that runs the process on its host
    * @param jvmOptions and the class path
-   * @param log what it prints
+   * @param log the file for the output of the process
    * @throws LoadFailedException if it cannot be started
    */
   public static PeerProcess start(
@@ -72,12 +72,12 @@ public final class PeerProcess implements AutoCloseable {
     ready = found(answer(START_SECONDS).ready());
   }
 
-  /** How its replica was set up. */
+  /** The settings of the process's replica. */
   public Map<String, String> settings() {
     return found(ready).settings();
   }
 
-  /** What its replica can be asked for. */
+  /** The workloads that the process's replica supports. */
   public List<Workload> workloads() {
     return found(ready).workloads();
   }
@@ -87,7 +87,7 @@ public final class PeerProcess implements AutoCloseable {
     return state(false, STATE_SECONDS).leads();
   }
 
-  /** What its replica has used until now. */
+  /** The resources that the process's replica has used so far. */
   public Usage usage() throws InterruptedException {
     return state(false, STATE_SECONDS).usage();
   }
@@ -132,7 +132,7 @@ public final class PeerProcess implements AutoCloseable {
     return part;
   }
 
-  /** Whether it can be asked. */
+  /** Whether the process can still take requests. */
   public boolean isAlive() {
     return process.isAlive();
   }

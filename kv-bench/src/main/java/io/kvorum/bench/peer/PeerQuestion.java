@@ -6,14 +6,14 @@ import io.kvorum.bench.driver.LoadCase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a process is asked.
+ * A request to a process.
  *
  * @param write whether all keys are to be written first
  * @param load of a round, which is answered with a result
  * @param seconds of a round
  * @param lagSeconds after which the round begins
- * @param echoPort of the next replica, which asks for a {@link Probed}; without this and a load the
- *     answer is a {@link PeerLine.State}
+ * @param echoPort of the next replica, which asks for a {@link Probed}; without this port and
+ *     without a load, the answer is a {@link PeerLine.State}
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 record PeerQuestion(

@@ -2,7 +2,7 @@
 package io.kvorum.bench.peer;
 
 /**
- * What a process is told when it is started.
+ * The start arguments of a process.
  *
  * @param factory name of a class that is a {@link TargetFactory}
  * @param folder empty, on the disk that is measured

@@ -4,15 +4,16 @@ package io.kvorum.bench.peer;
 import java.util.List;
 
 /**
- * Which replica of its system a process is. All ports were free a moment ago.
+ * The place of a process among the replicas of its system. All ports were free when they were
+ * chosen.
  *
  * @param self the number of this replica, from 0: its place in the lists
  * @param hosts the IP address of each replica
  * @param ports where the replicas listen for each other
  * @param clientPorts a second port for each, on its host's loopback, for a system whose clients
  *     need one
- * @param memoryBytes what a system may use that has such a setting; 0: its default
- * @param keys how many are loaded
+ * @param memoryBytes the memory limit, for a system that has such a setting; 0: its default
+ * @param keys how many keys are loaded
  * @param electionFactor by which the election timeouts of raw Ratis are longer; 1 in a measurement
  */
 public record Place(

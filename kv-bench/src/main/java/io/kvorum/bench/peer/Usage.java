@@ -4,11 +4,10 @@ package io.kvorum.bench.peer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica has used since its process was started.
+ * The resources that a replica has used since its process was started.
  *
- * @param processorMicros of its process and of those that it has started, without its JVM's
- *     compilers
+ * @param processorMicros of its process and of its child processes, without its JVM's compilers
  * @param allocatedBytes on the heap of its JVM
- * @param sentBytes through TCP, to whomever; null where that is not told
+ * @param sentBytes through TCP, to any peer; null where the system does not report it
  */
 public record Usage(long processorMicros, long allocatedBytes, @Nullable Long sentBytes) {}

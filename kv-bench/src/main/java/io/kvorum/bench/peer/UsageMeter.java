@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Tells what this process uses. Used by one thread. */
+/** Measures the resources that this process uses. Used by one thread. */
 final class UsageMeter {
 
   private static final Pattern OWNER = Pattern.compile("pid=([0-9]+)");
@@ -33,7 +33,7 @@ final class UsageMeter {
 
   private static final long TICK_MICROS = 10_000; // the same on every Linux that a JVM runs on
 
-  /** What each thread that lives had allocated when it was asked last. */
+  /** The bytes that each live thread had allocated at the last reading. */
   private Map<Long, Long> allocatedBefore = Map.of();
 
   private long allocated;
@@ -56,8 +56,8 @@ final class UsageMeter {
   }
 
   /**
-   * What compiling has taken of this JVM until now, which a replica that runs for long pays once. 0
-   * where the system does not tell.
+   * The time that the JIT compilers of this JVM have used so far, which a long-running replica pays
+   * only once. 0 where the system does not report it.
    *
    * @param threads a folder with a folder for each thread, as Linux has it
    */
@@ -81,11 +81,13 @@ final class UsageMeter {
     try {
       return Files.readString(thread.resolve("stat"), ISO_8859_1);
     } catch (IOException e) {
-      return ""; // it has ended meanwhile, and compilers last
+      return ""; // the thread has ended meanwhile; compiler threads do not end
     }
   }
 
-  /* Before Java 21 only threads tell. One that ends between two readings takes its last part away. */
+  /*
+   * Before Java 21 only threads have counts. A thread that ends loses the bytes since its reading.
+   */
   private long allocatedBytes() {
     if (ManagementFactory.getThreadMXBean() instanceof com.sun.management.ThreadMXBean threads) {
       long[] ids = threads.getAllThreadIds();
@@ -102,7 +104,7 @@ final class UsageMeter {
     return allocated;
   }
 
-  /* The system counts for each connection, and ss is the program that tells. */
+  /* The system counts for each connection, and ss is the program that reports the counts. */
   private static @Nullable Long sentBytes() throws IOException {
     Set<String> own =
         processes().map(process -> Long.toString(process.pid())).collect(Collectors.toSet());

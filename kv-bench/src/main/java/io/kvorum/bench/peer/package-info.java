@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One replica of a system in a JVM of its own, led from outside by lines. The load driver runs
- * where the requests are made, in the process of the leader as a rule: as a service that embeds the
- * system would.
+ * One replica of a system in a JVM of its own, controlled from outside by a line protocol. The load
+ * driver runs where the requests are made, usually in the process of the leader, as a service that
+ * embeds the system would.
  *
  * <p>Each system has its own class path, so that no two of them must agree on a version of RocksDB,
  * protobuf or Netty; and none of them is on the class path of anything that is published.
  *
  * <p><b>The protocol.</b> The process is started with a {@link io.kvorum.bench.peer.PeerStart} as
- * JSON. It answers one line when the replica is started, then one line for each line it reads:
+ * JSON. The process answers one line when the replica is started, then one line for each line it
+ * reads:
  *
  * <pre>
  * out: {"ready": {"settings": {..}, "workloads": [..], ..}} or {"failed": ".."} and it ends
@@ -20,8 +21,8 @@
  * out: {"probed": {..}}                                     or {"failed": ".."} and it ends
  * </pre>
  *
- * It ends when its stdin does, so it does not outlive the process that started it. Whatever else
- * the system prints goes to stderr.
+ * The process ends when its stdin does, so it does not outlive the process that started it.
+ * Whatever else the system prints goes to stderr.
  */
 @NullMarked
 package io.kvorum.bench.peer;

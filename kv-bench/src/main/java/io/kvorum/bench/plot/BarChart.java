@@ -57,7 +57,7 @@ public record BarChart(String title, String unit, List<String> series, List<Grou
    */
   public record Bar(double value, double error) {
 
-    /** One whose error is not known. */
+    /** A bar whose error is not known. */
     public static Bar of(double value) {
       return new Bar(value, Double.NaN);
     }
@@ -183,7 +183,7 @@ public record BarChart(String title, String unit, List<String> series, List<Grou
   /** The scale up the side, in powers of ten. */
   private record Scale(int lowest, int highest) {
 
-    /* What is read off a bar is its top, so the smallest one must have some height as well. */
+    /* A bar is read at its top, so the smallest bar must have some height as well. */
     static Scale of(DoubleStream drawn) {
       double[] values = drawn.sorted().toArray();
       if (values.length == 0) {

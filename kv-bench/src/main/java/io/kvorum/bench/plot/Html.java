@@ -6,7 +6,7 @@ public final class Html {
 
   private Html() {}
 
-  /** The text, with nothing in it that would be markup. */
+  /** The text with all markup characters escaped. */
   public static String escape(String text) {
     return text.replace("&", "&amp;")
         .replace("<", "&lt;")

@@ -90,7 +90,7 @@ public class Applies extends Side {
     records.writeTo(db, lastTs);
   }
 
-  /** Many entries of one mutation in one group, as the apply thread writes them. */
+  /** Many entries of one mutation in one batch, as the apply thread writes them. */
   @Benchmark
   @OperationsPerInvocation(GROUP)
   public void group() {
@@ -114,7 +114,7 @@ public class Applies extends Side {
     records.writeTo(db, lastTs);
   }
 
-  /** Of the same writes the newest versions alone: what a store without history would write. */
+  /** Writes only the newest versions of the same writes, as a store without history would. */
   @Benchmark
   @OperationsPerInvocation(GROUP)
   public void newestRaw() throws IOException {

@@ -19,7 +19,7 @@ import java.nio.file.Path;
  * Every version of every key is one put; a group of keys shares a commit timestamp.
  */
 public enum Data {
-  /** The data of the issue: all keys, three versions each. */
+  /** The main data set: all keys, three versions each. */
   WIDE(1, 3),
   /** Few enough keys that {@link #DEEP} fits into memory, with the same history as WIDE. */
   NARROW(20, 3),
@@ -43,12 +43,15 @@ public enum Data {
     this.versions = versions;
   }
 
-  /** How many keys it has. */
+  /** How many keys this data set has. */
   int keys() {
     return Math.max(FEWEST_KEYS, Integer.getInteger(KEYS_PROPERTY, 1_000_000) / part);
   }
 
-  /** A timestamp at which the newest version of no key can be seen, but an older one of each. */
+  /**
+   * A timestamp at which the newest version of no key can be seen, but an older version of each key
+   * can.
+   */
   long oldTs() {
     return (long) groups() * (versions - 1);
   }

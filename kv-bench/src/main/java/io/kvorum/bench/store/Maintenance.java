@@ -24,8 +24,8 @@ import org.openjdk.jmh.infra.BenchmarkParams;
 import org.openjdk.jmh.infra.Blackhole;
 
 /**
- * Prefix deletes and compactions of what was written just before, by one call for {@value #KEYS}
- * keys. An operation is one key, or, where nothing is to be collected, one call.
+ * Prefix deletes and compactions of data that was written just before, by one call for {@value
+ * #KEYS} keys. An operation is one key, or, where nothing is to be collected, one call.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -48,7 +48,7 @@ public class Maintenance extends Side {
     return true;
   }
 
-  /** Collects what the data begins with. */
+  /** Collects the garbage that the data set begins with. */
   @Setup(Level.Trial)
   public void collectAll() {
     if (store != null) {
@@ -109,7 +109,7 @@ public class Maintenance extends Side {
     store.deletePrefixAt(prefix(), null, ++lastTs);
   }
 
-  /** One synced write, then a walk over the keys that puts a tombstone for each, in batches. */
+  /** One synced write, then a scan of the keys that puts a tombstone for each, in batches. */
   @Benchmark
   @OperationsPerInvocation(KEYS)
   public void deletePrefixRaw() throws IOException {
@@ -149,7 +149,7 @@ public class Maintenance extends Side {
     store.compact(++lastTs, Cancellation.NEVER);
   }
 
-  /** One synced write, then a look for what is to be collected. */
+  /** One synced write, then a search for garbage. */
   @Benchmark
   public void compactNothingRaw(Blackhole taken) throws IOException {
     lastTs++;

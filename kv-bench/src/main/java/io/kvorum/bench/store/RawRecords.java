@@ -14,10 +14,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The records that the store writes for a group of puts, made without looking at the store. */
+/** The records that the store writes for a batch of puts, made without reading the store. */
 final class RawRecords {
 
-  /** As many as the store puts into one record, of this size. */
+  /** The number of replaced versions of this size that the store puts into one record. */
   private static final int REPLACED_A_RECORD = 30;
 
   private final List<UndoRecord.Entry> replaced = new ArrayList<>();
@@ -35,7 +35,7 @@ final class RawRecords {
     add(StoreKeys.newest(put.key()), VersionBytes.put(ts, put.value(), 0));
   }
 
-  /** The newest version of a key that had one, which goes into an undo record. */
+  /** The newest version of a key that had an earlier version, which goes into an undo record. */
   void replacing(Mutation.Put put, long ts) {
     byte[] older = VersionBytes.put(ts - 1, put.value(), 0);
     Link link = Link.NONE.next(new UndoRef(ts, undoRecords, replaced.size()));
@@ -55,7 +55,7 @@ final class RawRecords {
     }
   }
 
-  /** Writes them with the metadata of a group that ends at {@code lastTs}, as one batch. */
+  /** Writes the records with the metadata of a batch that ends at {@code lastTs}, in one write. */
   void writeTo(RawDatabase db, long lastTs) throws IOException {
     addUndo(lastTs);
     add(StoreKeys.timestamps(), StoreRecords.encode(new StoreRecords.Timestamps(lastTs, 0)));

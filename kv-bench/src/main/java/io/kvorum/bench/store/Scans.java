@@ -46,7 +46,7 @@ public class Scans extends Side {
     return false;
   }
 
-  /** As many keys as a scan returns follow this one. */
+  /** A start key that is followed by at least as many keys as a scan returns. */
   private byte[] scanStart() {
     byte[] key = Entries.key(random.nextInt(data.keys()));
     key[0] &= 0x3F; // keys are spread evenly, so three in four lie behind

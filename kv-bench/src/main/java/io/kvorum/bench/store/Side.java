@@ -15,8 +15,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.infra.BenchmarkParams;
 
 /**
- * What a JVM measures: the store, or the raw database if the name of the benchmark ends in {@value
- * #RAW}.
+ * The side that a JVM measures: the store, or the raw database if the name of the benchmark ends in
+ * {@value #RAW}.
  */
 @State(Scope.Benchmark)
 @SuppressWarnings("NullAway.Init") // JMH calls open() before anything else
@@ -31,10 +31,10 @@ public abstract class Side {
 
   abstract Data data();
 
-  /** Whether it is written to. */
+  /** Whether the benchmark writes to the database. */
   abstract boolean isWritten();
 
-  /** Opens it. */
+  /** Opens the store or the raw database. */
   @Setup(Level.Trial)
   public void open(BenchmarkParams benchmark) throws IOException {
     Path dir = data().dir();
@@ -56,7 +56,7 @@ public abstract class Side {
     return new LogPosition(1, lastTs);
   }
 
-  /** Closes it, and deletes what was written. */
+  /** Closes the store or the raw database, and deletes the written data. */
   @TearDown(Level.Trial)
   public void close() throws IOException {
     if (store != null) {

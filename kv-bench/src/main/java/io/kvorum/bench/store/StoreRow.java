@@ -10,12 +10,13 @@ import org.openjdk.jmh.results.Result;
 import org.openjdk.jmh.results.RunResult;
 
 /**
- * An operation of the store beside one that it cannot beat.
+ * An operation of the store beside an operation that it cannot beat.
  *
  * @param name as it stands in the table
- * @param store of the store
- * @param ceiling what it is compared with
- * @param target how many times the ceiling it may take at most, as the project set itself; 0: none
+ * @param store the operation of the store
+ * @param ceiling the operation that it is compared with
+ * @param target the project's target: the highest allowed ratio of the store's time to the
+ *     ceiling's time; 0: none
  */
 record StoreRow(String name, Case store, Case ceiling, double target) {
 
@@ -72,7 +73,7 @@ record StoreRow(String name, Case store, Case ceiling, double target) {
           row("compact, a key with one old version", "Maintenance.compact", "", 0),
           row("compact, nothing to collect", "Maintenance.compactNothing", "", 0));
 
-  /** How many benchmarks JMH runs for it. */
+  /** How many benchmarks JMH runs for the table. */
   static final int CASES = 6 + 6 + 14 + 6;
 
   private static StoreRow row(String name, String method, String parameter, double target) {

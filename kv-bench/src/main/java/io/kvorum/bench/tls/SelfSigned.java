@@ -12,7 +12,7 @@ import java.security.KeyStore;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A certificate for the loopback address that believes nobody but itself, made by keytool. */
+/** A certificate for the loopback address that trusts only itself, made by keytool. */
 final class SelfSigned {
 
   private static final String PASSWORD = "changeit"; // of a file that lives as long as the run

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code kv bench tls}: what TLS costs. Two clusters run in this JVM, one of them in plain text,
+ * {@code kv bench tls}: the cost of TLS. Two clusters run in this JVM, one of them in plain text,
  * and are loaded in turns.
  */
 @NullMarked

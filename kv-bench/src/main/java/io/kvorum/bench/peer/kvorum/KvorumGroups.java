@@ -48,7 +48,10 @@ public final class KvorumGroups implements TargetFactory {
       return settings;
     }
 
-    /* It is asked when the driver is to be chosen, and all groups have a majority by then. */
+    /*
+     * This method is called when the driver is to be chosen, and all groups have a majority by
+     * then.
+     */
     @Override
     public boolean leads() {
       boolean leads = super.leads();

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 
 /**
  * Starts a node of a store with as many groups as nodes, each with an equal share of the keys. A
- * group is led by the node of its number, and has two more replicas on the next ones.
+ * group is led by the node of its number, and has two more replicas on the next nodes.
  */
 public final class KvorumRing implements TargetFactory {
 

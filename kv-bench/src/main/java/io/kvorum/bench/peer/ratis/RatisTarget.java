@@ -66,7 +66,7 @@ final class RatisTarget implements Target {
     division = server.getDivision(GROUP);
   }
 
-  /** As Kvorum's replicas are set. */
+  /** The same settings as Kvorum's replicas have. */
   private static RaftProperties properties(Place place, Path folder) {
     RaftProperties raft = new RaftProperties();
     GrpcConfigKeys.Server.setPort(raft, place.port());

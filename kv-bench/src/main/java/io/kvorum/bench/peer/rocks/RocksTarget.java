@@ -27,7 +27,7 @@ import org.rocksdb.WriteOptions;
 
 /**
  * One database, opened as a store opens its own. Writes are synced and block, so they are made by a
- * pool of threads, whose writes RocksDB groups; reads are made by the thread that asks.
+ * pool of threads, whose writes RocksDB groups; reads are made by the calling thread.
  */
 final class RocksTarget implements Target {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** RocksDB alone, without replication: what storage alone can do here. */
+/** RocksDB alone, without replication: the performance of storage alone on this machine. */
 @NullMarked
 package io.kvorum.bench.peer.rocks;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** RocksDB without the store: what the store is compared with. */
+/** RocksDB without the store: the baseline for the store. */
 @NullMarked
 package io.kvorum.bench.store.raw;
 
