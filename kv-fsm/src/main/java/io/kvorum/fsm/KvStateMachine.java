@@ -465,6 +465,7 @@ public final class KvStateMachine extends BaseStateMachine {
     @Override
     public void failed(Throwable first) {
       backlog.close();
+      checkpointer.stopsFor(first);
       listener.failed(first);
     }
   }

@@ -16,6 +16,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -178,7 +179,7 @@ final class UnfitReplicaTest {
 
     checkpointer.doubt();
 
-    await().until(() -> !Files.exists(file) && n(1).ready().isYes());
+    await().until(() -> hasSoundCheckpoint() && n(1).ready().isYes());
     assertThat(checkpointer.files()).isNotEmpty().allMatch(each -> each.damage().isEmpty());
   }
 
@@ -196,7 +197,16 @@ final class UnfitReplicaTest {
     Files.write(file, KEY);
     Files.write(part, KEY);
 
-    await().until(() -> !Files.exists(file) && Arrays.equals(Files.readAllBytes(part), value));
+    await().until(() -> hasSoundCheckpoint() && Arrays.equals(Files.readAllBytes(part), value));
+  }
+
+  /* The new checkpoint has the same name if nothing was applied meanwhile. */
+  private boolean hasSoundCheckpoint() throws IOException {
+    try {
+      return !Arrays.equals(Files.readAllBytes(fileOfCheckpoint()), KEY);
+    } catch (NoSuchFileException e) {
+      return false;
+    }
   }
 
   private Checkpointer checkpointer() {

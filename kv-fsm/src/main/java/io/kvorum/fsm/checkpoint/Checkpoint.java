@@ -49,11 +49,18 @@ record Checkpoint(Path dir, CheckpointManifest manifest) {
 
   /** Reads the checkpoint and all its files; an {@link IOException} names what is damaged. */
   static Checkpoint verified(Path dir) throws IOException {
+    Checkpoint checkpoint = listed(dir);
+    checkpoint.manifest().verify(dir);
+    return checkpoint;
+  }
+
+  /** As {@link #verified}, but reads only the manifest, and the names and sizes of the files. */
+  static Checkpoint listed(Path dir) throws IOException {
     CheckpointManifest manifest = CheckpointManifest.read(dir);
     if (!positionOf(dir).equals(Optional.of(manifest.position()))) {
       throw new IOException(dir + " holds a manifest of another position: " + manifest.position());
     }
-    manifest.verify(dir);
+    manifest.checkSizes(dir);
     return new Checkpoint(dir, manifest);
   }
 

@@ -3,8 +3,6 @@ package io.kvorum.fsm.checkpoint;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -62,7 +60,7 @@ public final class CheckpointFile {
       if (installing.getAsBoolean() || !storage.newest().equals(Optional.of(checkpoint))) {
         return Optional.empty();
       }
-      if (e instanceof FileSystemException && !(e instanceof NoSuchFileException)) {
+      if (DiskFailure.isOfOpening(e)) {
         throw new UncheckedIOException(path() + " cannot be verified now: " + e.getMessage(), e);
       }
       return Optional.of("the newest checkpoint is damaged: " + e.getMessage());

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -102,17 +104,29 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     }
   }
 
-  /** Reads every file again; throws an {@link IOException} that names the first that differs. */
-  void verify(Path dir) throws IOException {
+  /** Reads no file; throws an {@link IOException} that names one that is missing or cut. */
+  void checkSizes(Path dir) throws IOException {
     for (Entry expected : files) {
       Path file = dir.resolve(expected.path());
-      if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+      BasicFileAttributes found;
+      try {
+        found = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+      } catch (NoSuchFileException e) {
+        throw new IOException(file + " is missing", e);
+      }
+      if (!found.isRegularFile()) {
         throw new IOException(file + " is missing");
+      } else if (found.size() != expected.size()) {
+        throw new IOException(file + " has " + found.size() + " bytes, not " + expected.size());
       }
-      long size = Files.size(file);
-      if (size != expected.size()) {
-        throw new IOException(file + " has " + size + " bytes, not " + expected.size());
-      }
+    }
+  }
+
+  /** Reads every file again; throws an {@link IOException} that names the first that differs. */
+  void verify(Path dir) throws IOException {
+    checkSizes(dir);
+    for (Entry expected : files) {
+      Path file = dir.resolve(expected.path());
       if (!entry(expected.path(), file).sha256().equals(expected.sha256())) {
         throw new IOException(file + " is damaged: its SHA-256 is not that of the manifest");
       }

@@ -2,6 +2,7 @@
 package io.kvorum.fsm.checkpoint;
 
 import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.DiskError;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * The checkpoints of one replica, in the directory that Ratis calls the state machine's.
  *
  * <p>Invariants: (1) a directory with a checkpoint's name and a manifest is complete and durable,
- * because it got that name last; (2) the newest verified checkpoint is never deleted; (3) the store
+ * because it got that name last; (2) the newest checkpoint goes only for another one; (3) the store
  * itself is never in here, because Ratis replaces the whole directory when it installs.
  *
  * <p>Threads: {@link #getLatestSnapshot} may be called from any; the rest by one at a time.
@@ -35,6 +36,7 @@ public final class CheckpointStorage implements StateMachineStorage {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointStorage.class);
 
   private static final String UNFINISHED = "unfinished-checkpoint";
+  private static final String DAMAGE_NOTE = "stopped-at-damage";
   private static final int DEFAULT_RETENTION = 2;
 
   private record Newest(Checkpoint checkpoint, SnapshotInfo snapshot) {}
@@ -44,6 +46,7 @@ public final class CheckpointStorage implements StateMachineStorage {
   // Set by init.
   private Path dir = Path.of("");
   private ReceivedCheckpoint received = new ReceivedCheckpoint(dir);
+  private boolean hadStoppedAtDamage;
 
   private volatile @Nullable Newest newest;
   private volatile @Nullable Checkpoint distrusted;
@@ -82,6 +85,7 @@ public final class CheckpointStorage implements StateMachineStorage {
     received = new ReceivedCheckpoint(tmpDir);
     bringBackReplaced();
     Files.createDirectories(dir);
+    hadStoppedAtDamage = Files.exists(dir.resolve(DAMAGE_NOTE));
     for (Path entry : DurableFiles.list(dir)) {
       boolean checkpoint = Checkpoint.positionOf(entry).isPresent();
       if (!checkpoint || !Files.exists(entry.resolve(CheckpointManifest.FILE_NAME))) {
@@ -95,23 +99,34 @@ public final class CheckpointStorage implements StateMachineStorage {
   }
 
   /**
-   * Reads all checkpoints, newest first, until one verifies, which is the newest from then on.
+   * Finds the newest checkpoint that is not damaged. One that is ahead of the store is about to be
+   * installed, so all its hashes are verified. Of any other, only names and sizes are.
    *
    * @param held what the store has applied
    * @return whether a damaged one was passed over
    * @throws StoreCorruptException if a damaged one is ahead of the store: the log may have been cut
    *     for it, so that nothing here can replace it
+   * @throws StoreFailedException if a file cannot be opened
    */
   boolean load(LogPosition held) throws IOException {
     boolean damaged = false;
     newest = null;
     for (Path each : newestFirst()) {
+      boolean isAhead = CheckpointCheck.isAhead(each, held);
       try {
-        accept(Checkpoint.verified(each));
+        accept(isAhead ? Checkpoint.verified(each) : Checkpoint.listed(each));
         return damaged;
       } catch (IOException e) {
         damaged = true;
-        if (Checkpoint.positionOf(each).orElseThrow().index() > held.index()) {
+        if (DiskFailure.isOfOpening(e)) {
+          throw new StoreFailedException(
+              "the checkpoint "
+                  + each
+                  + " cannot be opened now ("
+                  + DiskError.reason(e)
+                  + "); remove the cause, then start the replica again",
+              e);
+        } else if (isAhead) {
           throw new StoreCorruptException(
               "the checkpoint "
                   + each
@@ -129,7 +144,17 @@ public final class CheckpointStorage implements StateMachineStorage {
     return damaged;
   }
 
-  /** The newest checkpoint that was verified or written here. */
+  /** Leaves a note for the next start. Without it, the damage is only found later. */
+  void noteStopAtDamage() throws IOException {
+    Files.write(dir.resolve(DAMAGE_NOTE), new byte[0]);
+  }
+
+  /** Whether {@link #init} has found such a note. */
+  boolean hadStoppedAtDamage() {
+    return hadStoppedAtDamage;
+  }
+
+  /** The newest checkpoint that was loaded or written here. */
   Optional<Checkpoint> newest() {
     Newest current = newest;
     return current == null ? Optional.empty() : Optional.of(current.checkpoint());
@@ -154,9 +179,7 @@ public final class CheckpointStorage implements StateMachineStorage {
     }
     CheckpointManifest manifest =
         CheckpointManifest.describe(
-            unfinished,
-            position,
-            newest().filter(earlier -> !earlier.equals(distrusted)).orElse(null));
+            unfinished, position, isDistrusted() ? null : newest().orElse(null));
     DurableFiles.write(unfinished.resolve(CheckpointManifest.FILE_NAME), manifest.encode());
     DurableFiles.sync(unfinished);
     Path finished = dir.resolve(Checkpoint.name(position));
@@ -165,12 +188,17 @@ public final class CheckpointStorage implements StateMachineStorage {
     rename.rename(unfinished, finished);
     Checkpoint checkpoint = new Checkpoint(finished, manifest);
     accept(checkpoint);
+    distrusted = null;
     return checkpoint;
   }
 
   /** The next checkpoint takes over no hashes from the newest one. */
   void distrustNewest() {
     distrusted = newest().orElse(null);
+  }
+
+  boolean isDistrusted() {
+    return newest().filter(one -> one.equals(distrusted)).isPresent();
   }
 
   /** What has come of a checkpoint from the leader. */
@@ -196,7 +224,7 @@ public final class CheckpointStorage implements StateMachineStorage {
     return current == null ? null : current.snapshot();
   }
 
-  /** Deletes the oldest checkpoints; the newest verified one, newer ones and held ones stay. */
+  /** Deletes the oldest checkpoints; the newest one, newer ones and held ones stay. */
   @Override
   public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) throws IOException {
     int retained = policy.getNumSnapshotsRetained();

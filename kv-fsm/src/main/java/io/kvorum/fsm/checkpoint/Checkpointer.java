@@ -123,7 +123,7 @@ public final class Checkpointer {
    */
   public void start(LogRange log) throws IOException {
     boolean damaged = checkpoints.load(store.appliedPosition());
-    doubted.set(damaged); // the store may have links to the same files
+    doubted.set(damaged || checkpoints.hadStoppedAtDamage()); // they share files with the store
     installIfAhead();
     FeatureLevel.checkKnown(store);
     handedOver = begin().getIndex();
@@ -324,8 +324,8 @@ public final class Checkpointer {
   }
 
   /**
-   * Has the next checkpoint hash all files anew. All tables must have passed their verification: a
-   * damaged one would get a valid hash.
+   * Has the next checkpoint hash all files anew, and be taken even if nothing was applied. All
+   * tables must have passed their verification: a damaged one would get a valid hash.
    */
   public void distrustHashes() {
     checkpoints.distrustNewest();
@@ -339,6 +339,23 @@ public final class Checkpointer {
   /** Notes a reason to verify the files soon, such as a copy of them that was refused. */
   public void doubt() {
     doubted.set(true);
+  }
+
+  /**
+   * The replica stops. If it has met damage, its next start doubts the files. It would stop at the
+   * same place again long before the scrubber comes there.
+   */
+  public void stopsFor(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof StoreCorruptException) {
+        try {
+          checkpoints.noteStopAtDamage();
+        } catch (IOException e) {
+          failure.addSuppressed(e);
+        }
+        return;
+      }
+    }
   }
 
   /** Whether there was such a reason since the last call. */
@@ -384,7 +401,7 @@ public final class Checkpointer {
     return Math.max(1, TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime()));
   }
 
-  /* Of what the store has applied, if the newest one holds less. */
+  /* Of what the store has applied, if the newest one holds less or is damaged. */
   private void write() throws IOException {
     if (paused) {
       throw new IOException("no checkpoint is taken while one is being installed");
@@ -397,7 +414,7 @@ public final class Checkpointer {
           "no checkpoint is taken before the log was read up to what the store holds, entry "
               + applied.index());
     }
-    if (!isAheadOfNewest(applied)) {
+    if (!isAheadOfNewest(applied) && !checkpoints.isDistrusted()) {
       return;
     }
     long begin = System.nanoTime();

@@ -332,21 +332,112 @@ final class CheckpointTest {
 
   @ParameterizedTest
   @EnumSource
-  void aDamagedNewestCheckpointIsReplacedWhenTheStoreReachesIt(StoreKind kind) throws IOException {
+  void aStartReplacesACheckpointWithAMissingOrCutFile(StoreKind kind) throws IOException {
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      Path sm;
-      try (Replica replica = new Replica(store, dir).start()) {
-        sm = replica.stateMachineDir();
-        apply(replica, 0, 5);
-        assertThat(replica.machine.takeSnapshot()).isEqualTo(4);
+      Path checkpoint = checkpointOfFive(store);
+      for (boolean isCut : new boolean[] {false, true}) {
+        Path file = someFile(checkpoint.resolve("store"));
+        Files.delete(file);
+        if (isCut) {
+          Files.createFile(file);
+        }
+        try (Replica replica = new Replica(store, dir).start()) {
+          assertThat(replica.machine.getLatestSnapshot().getIndex()).isEqualTo(4);
+          assertThat(Checkpoint.verified(checkpoint).position()).isEqualTo(Replica.at(4));
+          assertThat(replica.machine.checkpointer().takeDoubt()).isTrue();
+        }
       }
-      damage(sm.resolve("checkpoint-1_4/store"));
+    }
+  }
 
-      try (Replica replica = new Replica(store, dir).start()) {
-        assertThat(replica.machine.getLatestSnapshot().getIndex()).isEqualTo(4);
-        assertThat(Checkpoint.verified(sm.resolve("checkpoint-1_4")).position())
-            .isEqualTo(Replica.at(4));
+  /** The log is purged behind it, and nothing more can be committed. */
+  @ParameterizedTest
+  @EnumSource
+  void aStartHashesNoCheckpointThatTheStoreReaches(StoreKind kind) throws IOException {
+    try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
+      Path checkpoint = checkpointOfFive(store);
+      byte[] content = StoreKind.contentOf(store);
+      damage(checkpoint.resolve("store"));
+
+      try (Replica replica = new Replica(store, dir, new LogRange(5, 4)).start()) {
+        Checkpointer checkpointer = replica.machine.checkpointer();
+        assertThat(checkpointer.takeDoubt()).isFalse();
+        assertThat(checkpointer.files()).anyMatch(file -> file.damage().isPresent());
+        assertThat(StoreKind.contentOf(store)).isEqualTo(content);
+
+        checkpointer.distrustHashes();
+        checkpointer.renew();
+        assertThat(Checkpoint.verified(checkpoint).position()).isEqualTo(Replica.at(4));
       }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aStartInstallsNoDamagedCheckpointOverAStoreThatIsBehind(StoreKind kind) throws IOException {
+    try (CheckpointableStore store = kind.open(dir.resolve("store"));
+        CheckpointableStore behind = kind.open(dir.resolve("store2"))) {
+      damage(checkpointOfFive(store).resolve("store"));
+
+      try (Replica replica = new Replica(behind, dir, new LogRange(5, 4))) {
+        assertThatThrownBy(replica::start)
+            .isInstanceOf(StoreCorruptException.class)
+            .hasMessageContaining("SHA-256");
+      }
+      assertThat(behind.appliedPosition()).isEqualTo(LogPosition.NONE);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aCheckpointThatCannotBeOpenedIsNeitherReplacedNorCalledDamaged(StoreKind kind)
+      throws IOException {
+    try (CheckpointableStore store = kind.open(dir.resolve("store"));
+        CheckpointableStore behind = kind.open(dir.resolve("store2"))) {
+      Path files = checkpointOfFive(store).resolve("store");
+      Files.move(files, dir.resolve("aside"));
+      Files.createSymbolicLink(files, files); // an open fails, as with too many open files
+
+      for (CheckpointableStore each : List.of(store, behind)) {
+        try (Replica replica = new Replica(each, dir)) {
+          assertThatThrownBy(replica::start)
+              .isExactlyInstanceOf(StoreFailedException.class)
+              .hasMessageContaining("cannot be opened now");
+        }
+      }
+      Files.delete(files);
+      Files.move(dir.resolve("aside"), files);
+      try (Replica replica = new Replica(behind, dir).start()) {
+        assertThat(replica.applied).containsExactly(Replica.at(4));
+      }
+    }
+  }
+
+  @Test
+  void onlyTheStartAfterAStopAtDamageDoubtsTheFiles() throws IOException {
+    try (CheckpointableStore store = StoreKind.MEMORY.open(dir)) {
+      assertThat(doubtsAndStops(store, new StoreFailedException("disk full", null))).isFalse();
+      assertThat(doubtsAndStops(store, new StoreCorruptException("checksum", null))).isFalse();
+      assertThat(doubtsAndStops(store, new StoreFailedException("disk full", null))).isTrue();
+      assertThat(doubtsAndStops(store, new StoreFailedException("disk full", null))).isFalse();
+    }
+  }
+
+  private boolean doubtsAndStops(CheckpointableStore store, StoreFailedException failure)
+      throws IOException {
+    try (Replica replica = new Replica(FailingStore.atCheckpoint(store, failure), dir).start()) {
+      boolean doubts = replica.machine.checkpointer().takeDoubt();
+      apply(replica, 0, (int) store.appliedPosition().index() + 2);
+      assertThatThrownBy(replica.machine::takeSnapshot).hasRootCause(failure);
+      return doubts;
+    }
+  }
+
+  private Path checkpointOfFive(CheckpointableStore store) throws IOException {
+    try (Replica replica = new Replica(store, dir).start()) {
+      apply(replica, 0, 5);
+      assertThat(replica.machine.takeSnapshot()).isEqualTo(4);
+      return replica.stateMachineDir().resolve("checkpoint-1_4");
     }
   }
 
@@ -500,12 +591,15 @@ final class CheckpointTest {
     to.machine.reinitialize();
   }
 
+  private static Path someFile(Path storeDir) throws IOException {
+    return DurableFiles.list(storeDir).stream()
+        .filter(each -> each.toFile().length() > 0 && !each.toString().endsWith(".md5"))
+        .findFirst()
+        .orElseThrow();
+  }
+
   private static void damage(Path storeDir) throws IOException {
-    Path file =
-        DurableFiles.list(storeDir).stream()
-            .filter(each -> each.toFile().length() > 0 && !each.toString().endsWith(".md5"))
-            .findFirst()
-            .orElseThrow();
+    Path file = someFile(storeDir);
     byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2] ^= 1;
     Files.delete(file); // it may be a hard link into the live store

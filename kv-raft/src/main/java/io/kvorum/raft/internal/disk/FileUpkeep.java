@@ -175,8 +175,10 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
       LOG.warn("{}: the damaged store was replaced by a copy from another replica", name);
       renewCheckpoint();
     } else if (finds(checkpointer.files(), CheckpointFile::damage)) {
+      // Without a new entry: the replica that waits for a copy may be needed to commit one.
       checkpointer.distrustHashes();
-      renewCheckpoint();
+      repair.server().commit(store.appliedPosition().index()); // a restart has forgotten that
+      checkpointer.renew();
     }
     damage = Optional.empty();
   }
