@@ -76,9 +76,13 @@ public final class BlobSource {
    * @throws UnavailableException if no node that answers has it
    */
   public byte[] read(Blob blob, Deadline deadline) {
-    byte[] here = node.store().read(blob);
-    if (here != null) {
-      return here;
+    try {
+      byte[] here = node.store().read(blob);
+      if (here != null) {
+        return here;
+      }
+    } catch (UnavailableException e) {
+      return insteadOfOwn(blob, deadline, e);
     }
     Answer answer = askOthers(blob, deadline);
     byte[] content = answer.content();
@@ -100,15 +104,28 @@ public final class BlobSource {
    * @throws UnavailableException if a member that may have them did not answer
    */
   public Optional<byte[]> find(Blob blob, Deadline deadline) {
-    byte[] here = node.store().read(blob);
-    if (here != null) {
-      return Optional.of(here);
+    try {
+      byte[] here = node.store().read(blob);
+      if (here != null) {
+        return Optional.of(here);
+      }
+    } catch (UnavailableException e) {
+      return Optional.of(insteadOfOwn(blob, deadline, e));
     }
     Answer answer = askOthers(blob, deadline);
     if (answer.content() == null && !answer.isLost()) {
       throw answer.failure();
     }
     return Optional.ofNullable(answer.content());
+  }
+
+  /* A file that cannot be opened now is neither lost nor to be replaced. */
+  private byte[] insteadOfOwn(Blob blob, Deadline deadline, UnavailableException unopened) {
+    byte[] content = askOthers(blob, deadline).content();
+    if (content == null) {
+      throw unopened;
+    }
+    return content;
   }
 
   /** Whether this node has a file for the blob; it may be damaged. */

@@ -3,6 +3,8 @@ package io.kvorum.raft.internal.blob;
 
 import io.kvorum.api.DiskError;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.checkpoint.DiskFailure;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -99,7 +101,7 @@ public final class BlobStore implements LocalBlobs {
       storedInRound.add(blob.sha256()); // first: from now on nobody deletes it
     }
     try {
-      if (read(blob) == null) {
+      if (!isSound(blob)) {
         write(blob, content.duplicate());
       }
       damaged.remove(blob.sha256());
@@ -108,6 +110,14 @@ public final class BlobStore implements LocalBlobs {
       throw new StoreFailedException(
           "a part of a large value was not written to " + directory + ": " + DiskError.reason(e),
           e);
+    }
+  }
+
+  private boolean isSound(Blob blob) {
+    try {
+      return read(blob) != null;
+    } catch (UnavailableException e) {
+      return false; // writing it anew does no harm, and fails if the cause lasts
     }
   }
 
@@ -147,6 +157,8 @@ public final class BlobStore implements LocalBlobs {
   /**
    * The bytes of a blob; null if it is not here, or damaged. Damage is reported in the log, and
    * {@link #store} mends it.
+   *
+   * @throws UnavailableException if its file cannot be opened, as with too many open files
    */
   @Override
   public byte @Nullable [] read(Blob blob) {
@@ -154,7 +166,7 @@ public final class BlobStore implements LocalBlobs {
     return content != null && content.length == blob.length() ? content : null;
   }
 
-  /** Reads a blob to find damage, see {@link #has}; returns the length of its file. */
+  /** As {@link #read}, to find damage, see {@link #has}; returns the length of its file. */
   public long verify(String sha256) {
     byte[] unused = verified(sha256);
     return file(sha256).toFile().length();
@@ -172,6 +184,10 @@ public final class BlobStore implements LocalBlobs {
     } catch (NoSuchFileException e) {
       return null;
     } catch (IOException e) {
+      if (DiskFailure.isOfOpening(e)) {
+        throw new UnavailableException(
+            "a part of a large value cannot be opened now: " + DiskError.reason(e), e);
+      }
       LOG.warn("{} cannot be read: {}", file, DiskError.reason(e));
     }
     damaged.add(sha256);

@@ -113,6 +113,23 @@ final class BlobSourceTest {
     assertThat(deadline.hasPassed()).isFalse();
   }
 
+  @Test
+  void aPartThatCannotBeOpenedIsNeitherDamagedNorLost() throws IOException {
+    Path file = folder.resolve("a").resolve(PART.sha256());
+    Files.createSymbolicLink(file, file); // the open fails, as with too many open files
+    Deadline deadline = Deadline.after(Duration.ofSeconds(20));
+    BlobSource ofB = new BlobSource(nodes.node("b"), true, () -> nodes.others("b"), nodes::ask);
+
+    assertThatThrownBy(() -> source.find(PART, deadline)).hasMessageContaining("opened now");
+    assertThatThrownBy(() -> ofB.find(PART, deadline)).hasMessageContaining("opened now");
+    store("c");
+    assertThat(read()).isEqualTo(CONTENT);
+
+    Files.delete(file);
+    Files.write(file, CONTENT);
+    assertThat(source.has(PART)).isTrue();
+  }
+
   private boolean fetch() {
     return source.fetch(PART, Deadline.after(Duration.ofSeconds(20)));
   }
