@@ -9,7 +9,9 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +34,7 @@ final class Moments {
 
   private static final String HEAD = "kvorum-moments 1\n";
   private static final String NO_GROUPS = "-";
+  private static final int STEP_BYTES = 4096;
   private static final Pattern LINE =
       Pattern.compile("(\\S+ (\\d{1,18}) (\\d{1,18}) (\\S+) )(\\S+)");
 
@@ -42,7 +45,6 @@ final class Moments {
   private final SortedMap<Integer, String> damage = new TreeMap<>();
 
   private String omitted = "";
-  private int wholeBytes;
 
   /** Reads them. The note comes first: a writer replaces it last. */
   Moments(Path folder) throws IOException {
@@ -69,7 +71,7 @@ final class Moments {
   }
 
   private void parse(String text) {
-    wholeBytes = text.lastIndexOf('\n') + 1; // in a line without an end its writer was stopped
+    int wholeBytes = text.lastIndexOf('\n') + 1; // in a line without an end its writer was stopped
     List<String> lines = text.substring(0, wholeBytes).lines().toList();
     for (int i = text.startsWith(HEAD) ? 1 : 0; i < lines.size(); i++) {
       Matcher line = LINE.matcher(lines.get(i));
@@ -145,7 +147,8 @@ final class Moments {
   /** Adds a moment, durably on return. */
   static void add(Path folder, Moment moment, SortedSet<String> omitted) throws IOException {
     try (DirectoryLock lock = Folders.awaitLock(folder)) {
-      int end = new Moments(folder).wholeBytes;
+      refuseLaterFormat(folder);
+      long end = wholeBytes(file(folder));
       ByteBuffer rest = ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(moment)).getBytes(US_ASCII));
       try (FileChannel channel =
           FileChannel.open(file(folder), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -157,6 +160,33 @@ final class Moments {
       }
       DurableFiles.sync(folder);
       note(folder).write(List.of(moment.ts() + " " + String.join(",", omitted)));
+    }
+  }
+
+  private static void refuseLaterFormat(Path folder) throws IOException {
+    try {
+      List<Newest> unused = note(folder).read(Newest::decode);
+    } catch (StoreCorruptException e) {
+      // A damaged note is replaced.
+    }
+  }
+
+  /* Up to the end of the last line. The file grows by the minute, so it is read from its end. */
+  private static long wholeBytes(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      return 0;
+    }
+    try (FileChannel channel = FileChannel.open(file)) {
+      InputStream in = Channels.newInputStream(channel);
+      for (long end = channel.size(); end > 0; end -= STEP_BYTES) {
+        long start = Math.max(0, end - STEP_BYTES);
+        channel.position(start);
+        int last = new String(in.readNBytes((int) (end - start)), ISO_8859_1).lastIndexOf('\n');
+        if (last >= 0) {
+          return start + last + 1;
+        }
+      }
+      return 0;
     }
   }
 

@@ -12,6 +12,7 @@ import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.lifecycle.AfterTry;
@@ -108,6 +110,25 @@ class BackupFormatProperties {
     assertThatThrownBy(() -> file.read(LogRun::decode)).isInstanceOf(StoreCorruptException.class);
     new NoteFile(file.path(), "kvorum-end 2").write(List.of());
     assertThatThrownBy(() -> file.read(LogRun::decode)).hasMessageContaining("does not know");
+  }
+
+  /** No array can hold a file of that length. */
+  @Example
+  void aMomentIsAddedWithoutReadingTheEarlierOnes() throws IOException {
+    Moment moment = new Moment(LogTime.ofMillis(1000), 1, new TreeSet<>());
+    Moments.add(folder, moment, new TreeSet<>());
+    String line = Files.readAllLines(Moments.file(folder)).get(1);
+    long whole = 3L << 30;
+    try (RandomAccessFile file = new RandomAccessFile(Moments.file(folder).toFile(), "rw")) {
+      file.seek(whole - 1); // a hole, which takes no space
+      file.writeBytes("\n" + "a line without an end ".repeat(500));
+
+      Moments.add(folder, moment, new TreeSet<>());
+
+      file.seek(whole);
+      assertThat(file.readLine()).isEqualTo(line);
+      assertThat(file.read()).isEqualTo(-1);
+    }
   }
 
   @Property(tries = 10)
