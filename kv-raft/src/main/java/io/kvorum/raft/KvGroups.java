@@ -805,7 +805,7 @@ public final class KvGroups {
   /**
    * Spreads the leaders of the first group and of those that have routes over the nodes that can be
    * reached, and the keys over the groups. A key weighs what it has of all bytes, and of the writes
-   * of the last ten minutes. The leader of each group reads all its keys.
+   * of the last ten minutes. The leader of each group reads its keys, or samples of them.
    *
    * @throws UnavailableException if a group has no leader, or something else is not balanced before
    *     the timeout; the rest is done, and what was begun goes on

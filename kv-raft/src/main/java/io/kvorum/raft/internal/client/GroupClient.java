@@ -77,6 +77,11 @@ public interface GroupClient {
   /** Whether its store is on this node, so that no read of it waits for the network. */
   boolean isLocal();
 
+  /** About how many bytes of this node's table files some keys take; 0 without a replica. */
+  default long fileBytes(KeyRange keys) {
+    return 0;
+  }
+
   /** Whether this client still takes calls for the group. */
   Serving serving();
 

@@ -18,6 +18,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.watch.CommitSource;
+import io.kvorum.store.rocks.StoreFiles;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -96,6 +97,11 @@ public record LocalGroup(Replica replica) implements GroupClient {
   @Override
   public boolean isLocal() {
     return true;
+  }
+
+  @Override
+  public long fileBytes(KeyRange keys) {
+    return StoreFiles.of(replica.state().store()).bytesOf(keys);
   }
 
   @Override

@@ -47,7 +47,7 @@ final class RangeTasks {
     leaders.register(dispatcher);
   }
 
-  /** The sizes within a range that the group holds. */
+  /** The sizes within a range that the group holds; estimates if it is large. */
   List<Slice> measure(Shard group, KeyRange keys, Deadline deadline) {
     TaskProto.Builder task =
         TaskProto.newBuilder()
@@ -115,16 +115,13 @@ final class RangeTasks {
             deadline,
             group.timestamps().find(keys, ReadOptions.linearizable(), deadline),
             UnavailableException::new);
-    RangeSizes sizes = new RangeSizes();
-    try (MvccCursor cursor = group.store().openCursor(keys, ts, false)) {
-      while (cursor.next()) {
-        byte[] key = cursor.key();
-        sizes.add(key, key.length + cursor.valueLength());
-        if (deadline.hasPassed()) {
-          throw new UnavailableException("not all keys could be read in time", null);
-        }
-      }
-    }
+    RangeSizes sizes =
+        new RangeSample(
+                group.store(),
+                group.access()::fileBytes,
+                RangeSample.STRATA,
+                RangeSample.SAMPLE_BYTES)
+            .measure(keys, ts, deadline);
     ResultProto.Builder result = ResultProto.newBuilder();
     for (Slice slice : sizes.slices()) {
       result.addEntries(entry(slice.start()).setLargeLength(slice.bytes()));
