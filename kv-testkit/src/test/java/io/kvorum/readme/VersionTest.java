@@ -22,6 +22,7 @@ class VersionTest {
     "docs/guide/spring-boot.md, kvorum-spring-boot-starter</artifactId>\\s*<version>, revision",
     "samples/spring-boot/pom.xml, <kvorum.version>, revision",
     "samples/spring-boot/pom.xml, <shedlock.version>, shedlock.version",
+    "docs/guide/store.md, kv-store</artifactId>\\s*<version>, revision",
     "docs/guide/testing.md, kv-testkit</artifactId>\\s*<version>, revision"
   })
   void aQuotedVersionIsThatOfThePom(String file, String before, String property)
