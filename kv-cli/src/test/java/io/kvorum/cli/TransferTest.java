@@ -41,7 +41,7 @@ class TransferTest {
   }
 
   @Test
-  void everythingComesBackFromBothFormats() throws IOException {
+  void everythingComesBackFromEveryFormat() throws IOException {
     Path data = folder.resolve("data");
     List<KeyValue> entries = strange();
     try (KvNode node = KvNode.open(data)) {
@@ -50,7 +50,7 @@ class TransferTest {
         Commit unused = node.kv().put(entry.key(), entry.value());
       }
     }
-    for (String name : List.of("all.csv", "all.tsv", "all.jsonl")) {
+    for (String name : List.of("all.csv", "all.tsv", "all.jsonl", "all.xlsx")) {
       Path file = folder.resolve(name);
       Run export = run("export", "--dir", data, file);
       assertThat(export.code()).as(export.err()).isZero();
@@ -60,6 +60,28 @@ class TransferTest {
       assertThat(content(copy)).containsExactlyInAnyOrderElementsOf(entries);
       assertThat(run("export", "--dir", data, file).code()).isEqualTo(2); // it exists
     }
+  }
+
+  @Test
+  void aWorkbookIsWrittenWholeOrNotAtAll() throws IOException, InterruptedException {
+    Path data = copy(folder.resolve("data"));
+    assertThat(run("put", "--dir", data, "a", "one\r\ntwo").code()).isZero();
+    Path piped = folder.resolve("piped");
+    Run export =
+        Run.into(
+            piped.toFile(), folder, "", "export", "--dir", data.toString(), "--format=xlsx", "-");
+    assertThat(export.err()).contains("1 entries, first a, have a carriage return");
+    assertThat(Files.readAllBytes(piped)).startsWith('P', 'K');
+    Path copy = copy(folder.resolve("copy"));
+    assertThat(run("import", "--dir", copy, piped).code()).isZero();
+    assertThat(content(copy)).containsExactly(entry("a", "one\r\ntwo"));
+
+    assertThat(run("put", "--dir", data, "b", "x".repeat(32_768)).code()).isZero();
+    Path out = Files.createDirectory(folder.resolve("out"));
+    Run refused = run("export", "--dir", data, out.resolve("all.xlsx"));
+    assertThat(refused.code()).isEqualTo(2);
+    assertThat(refused.err()).contains("the value of b has 32768 characters");
+    assertThat(out).isEmptyDirectory();
   }
 
   @Test

@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVPrinter;
 import org.apache.commons.csv.QuoteMode;
@@ -28,6 +29,12 @@ final class CsvFile {
   private static final int ROOM_BESIDE = 1 << 20;
 
   private static final String MARK = "\uFEFF";
+
+  /** The rows below a header. */
+  interface Rows {
+    /** Null at the end. */
+    CsvRows.@Nullable Row next() throws IOException;
+  }
 
   private final CsvHeader header;
   private final Reading reading;
@@ -45,24 +52,25 @@ final class CsvFile {
    */
   static void read(BufferedReader in, Reading reading) throws IOException {
     CsvHeader header = CsvHeader.read(in, reading);
+    boolean isText = header.value().field().form() == ByteForm.TEXT;
+    int longest = reading.maxValueBytes() * (isText ? 1 : 2) + ROOM_BESIDE;
+    CsvRows.Limit limit = new CsvRows.Limit(longest, reading.limit());
+    read(
+        header, new CsvRows(in, header.separator(), reading.at(header.line() + 1), limit), reading);
+  }
+
+  /** The same for the rows below a header that was read, of a text or of a workbook. */
+  static void read(CsvHeader header, Rows rows, Reading reading) throws IOException {
     for (int i = 0; i < header.names().size(); i++) {
       String name = header.names().get(i);
       if (!header.reads(i) && !name.isBlank()) {
         reading.notices().drop(name.strip().replace('\n', ' '));
       }
     }
-    boolean isText = header.value().field().form() == ByteForm.TEXT;
-    int longest = reading.maxValueBytes() * (isText ? 1 : 2) + ROOM_BESIDE;
-    new CsvFile(header, reading)
-        .read(
-            new CsvRows(
-                in,
-                header.separator(),
-                reading.at(header.line() + 1),
-                new CsvRows.Limit(longest, reading.limit())));
+    new CsvFile(header, reading).read(rows);
   }
 
-  private void read(CsvRows rows) throws IOException {
+  private void read(Rows rows) throws IOException {
     CsvRows.Row row = filled(rows);
     while (row != null) {
       List<String> names = names(row);
@@ -77,7 +85,7 @@ final class CsvFile {
     }
   }
 
-  private static CsvRows.@Nullable Row filled(CsvRows rows) throws IOException {
+  private static CsvRows.@Nullable Row filled(Rows rows) throws IOException {
     CsvRows.Row row = rows.next();
     while (row != null && row.cells().stream().allMatch(cell -> cell.text().isEmpty())) {
       row = rows.next();
@@ -117,8 +125,12 @@ final class CsvFile {
             && row.cells().stream().allMatch(CsvRows.Cell::isQuoted);
     return mayBeEntry
         && Arrays.compareUnsigned(lastKey, key.getBytes(UTF_8)) < 0
-        && (next == null
-            || key.compareTo(SpreadsheetCell.unguarded(text(next, header.key().index()))) < 0);
+        && (next == null || key.compareTo(unguarded(text(next, header.key().index()))) < 0);
+  }
+
+  /* A workbook tells text from formulas, so an apostrophe in it is a part of the text. */
+  private String unguarded(String cell) {
+    return header.isOfSheet() ? cell : SpreadsheetCell.unguarded(cell);
   }
 
   private static String text(CsvRows.Row row, int column) {
@@ -130,13 +142,14 @@ final class CsvFile {
       if (header.reads(i) || text(row, i).isEmpty()) {
         continue;
       }
-      if (i >= header.names().size()) {
+      boolean isBeyond = i >= header.names().size();
+      if (isBeyond && !header.isOfSheet()) {
         throw row.place()
             .refused(
                 "there are more cells than columns; put a cell with the separator '"
                     + header.separator()
                     + "' in it between double quotes");
-      } else if (header.names().get(i).isBlank()) {
+      } else if (isBeyond || header.names().get(i).isBlank()) {
         reading.notices().drop("column " + (i + 1));
       }
     }
@@ -154,7 +167,7 @@ final class CsvFile {
     boolean isText = column.field().form() == ByteForm.TEXT;
     // As in '--verbose': a pair of apostrophes that a person has typed.
     boolean isPair = !(header.isQuoted() && cell.isQuoted()) && cell.text().endsWith("'");
-    String text = isPair ? cell.text() : SpreadsheetCell.unguarded(cell.text());
+    String text = isPair ? cell.text() : unguarded(cell.text());
     if (isText && text.length() < cell.text().length()) {
       reading
           .notices()
@@ -196,19 +209,27 @@ final class CsvFile {
 
     @Override
     public void add(KeyValue entry, @Nullable Instant expiry) throws IOException {
-      row(
-          cell(key, entry.key(), entry),
-          cell(value, entry.value(), entry),
-          Objects.toString(expiry, ""));
+      row(cell(key, entry), cell(value, entry), Objects.toString(expiry, ""));
+    }
+
+    @Override
+    public void finish() throws IOException {
+      out.flush();
     }
 
     private void row(String first, String second, String expiry) throws IOException {
       out.printRecord(withExpiries ? List.of(first, second, expiry) : List.of(first, second));
     }
 
-    private static String cell(Field field, byte[] bytes, KeyValue entry) {
-      String text = field.form().write(bytes);
-      if (text == null || text.chars().anyMatch(Output::isControl)) {
+    private static String cell(Field field, KeyValue entry) {
+      return SpreadsheetCell.guarded(
+          text(field, entry, Output::isControl)); // Base64 may begin with +
+    }
+
+    /** The key or the value for a cell; refused if it is not text, or has such a character. */
+    static String text(Field field, KeyValue entry, IntPredicate isControl) {
+      String text = field.form().write(field.isKey() ? entry.key() : entry.value());
+      if (text == null || text.chars().anyMatch(isControl)) {
         String what = field.isKey() ? "key" : "value";
         throw new InvalidInputException(
             "the "
@@ -220,7 +241,7 @@ final class CsvFile {
                 + what
                 + "s base64, or export JSON lines, which can hold both");
       }
-      return SpreadsheetCell.guarded(text); // Base64 may begin with +
+      return text;
     }
 
     /* CSV has no way to write them that a terminal or a spreadsheet does not obey or drop. */

@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
  * separator is.
  *
  * @param line the number of its last line in the file
+ * @param separator {@link #NO_SEPARATOR} in a sheet of a workbook
  * @param names of all columns
  * @param isQuoted whether each name stands between quotes, as in an export
  * @param expiry the column of expiries; -1 if there is none
@@ -31,8 +32,14 @@ record CsvHeader(
     Column value,
     int expiry) {
 
+  /** How far down it is looked for. */
+  static final int MOST_LINES = 50;
+
+  /** The notice for a line above it. */
+  static final String TITLE = "skipped, because the header comes later";
+
   private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
-  private static final int MOST_LINES = 50;
+  private static final char NO_SEPARATOR = 0;
   private static final int LOOK_CHARS = 1 << 20;
 
   /** The column of the keys, or that of the values. */
@@ -54,7 +61,7 @@ record CsvHeader(
         long titles = number - text.lines().count();
         for (int i = 1; i <= number; i++) {
           if (in.readLine().chars().anyMatch(Character::isLetterOrDigit) && i <= titles) {
-            reading.notices().add(reading.at(i), "skipped, because the header comes later");
+            reading.notices().add(reading.at(i), TITLE);
           }
         }
         return header.get();
@@ -64,7 +71,27 @@ record CsvHeader(
       }
       begun = endsWithinCell(begun + line) ? begun + line + '\n' : "";
     }
-    throw new InvalidInputException(
+    throw missing(reading);
+  }
+
+  /** That of a sheet, whose cells are as exact as quoted ones. */
+  static CsvHeader ofSheet(Place place, List<String> names) {
+    return of(place, NO_SEPARATOR, names, true);
+  }
+
+  private static CsvHeader of(Place place, char separator, List<String> names, boolean isQuoted) {
+    return new CsvHeader(
+        place.line(),
+        separator,
+        names,
+        isQuoted,
+        column(place, names, true),
+        column(place, names, false),
+        only(place, names, Field::isExpiry, "expiry"));
+  }
+
+  static InvalidInputException missing(Reading reading) {
+    return new InvalidInputException(
         reading.file()
             + ": no line names the columns. Put key,value above the entries (or key_hex,"
             + " key_base64, value_hex, value_base64)");
@@ -97,14 +124,7 @@ record CsvHeader(
       List<String> names = cells.stream().map(CsvRows.Cell::text).toList();
       if (isOne(names)) {
         return Optional.of(
-            new CsvHeader(
-                place.line(),
-                separator,
-                names,
-                cells.stream().allMatch(CsvRows.Cell::isQuoted),
-                column(place, names, true),
-                column(place, names, false),
-                only(place, names, Field::isExpiry, "expiry")));
+            of(place, separator, names, cells.stream().allMatch(CsvRows.Cell::isQuoted)));
       }
     }
     return Optional.empty();
@@ -156,6 +176,10 @@ record CsvHeader(
               return Field.named(own).equals(Field.named(its))
                   && Field.isExpiry(own) == Field.isExpiry(its);
             });
+  }
+
+  boolean isOfSheet() {
+    return separator == NO_SEPARATOR;
   }
 
   /** Whether the column has a meaning here. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Splits text into rows and cells, as RFC 4180 says. A line may end with CR, LF or both. Spaces
  * around a cell do not count, unless tabs are the separators. One thread.
  */
-final class CsvRows {
+final class CsvRows implements CsvFile.Rows {
 
   /* Commons CSV, which writes our files, cannot bound a cell, nor tell what it has trimmed. */
 
@@ -63,7 +63,8 @@ final class CsvRows {
    *
    * @throws InvalidInputException naming the line where the row begins
    */
-  @Nullable Row next() throws IOException {
+  @Override
+  public @Nullable Row next() throws IOException {
     while (isLineEnd(peek())) {
       skip();
     }

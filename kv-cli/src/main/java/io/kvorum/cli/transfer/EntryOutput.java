@@ -4,9 +4,10 @@ package io.kvorum.cli.transfer;
 import io.kvorum.api.KeyValue;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Lays entries out as text. */
+/** Lays entries out in a file. */
 interface EntryOutput {
   /**
    * Adds the next entry.
@@ -14,4 +15,12 @@ interface EntryOutput {
    * @param expiry null if there is none to be written
    */
   void add(KeyValue entry, @Nullable Instant expiry) throws IOException;
+
+  /** Follows the last entry, and writes all that is still missing. */
+  void finish() throws IOException;
+
+  /** What a user of the file should know. */
+  default List<String> warnings() {
+    return List.of();
+  }
 }

@@ -44,8 +44,8 @@ import picocli.CommandLine.Spec;
     description = "Writes entries to a file, all as they were at one moment.",
     footer = {
       "",
-      "JSON lines, or CSV for a spreadsheet. kv import reads both. Locks are left out; kv backup"
-          + " keeps everything.",
+      "JSON lines, CSV, or a workbook (.xlsx), whose cells a spreadsheet keeps as text. kv import"
+          + " reads them all. Locks are left out; kv backup keeps everything.",
       "Exit code: 0 written, 1 it failed and there is no file, 2 nothing was begun."
     })
 public final class ExportCommand implements Callable<Integer> {
@@ -59,7 +59,7 @@ public final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "json, csv or tsv; by default the name of the file says it")
+      description = "json, csv, tsv or xlsx; by default the name of the file says it")
   private @Nullable FileFormat format;
 
   @Option(
@@ -135,22 +135,25 @@ public final class ExportCommand implements Callable<Integer> {
   }
 
   private Unloading write(KeySpace from, KeyRange keys, OutputStream out) throws IOException {
-    FileFormat used = format == null ? FileFormat.of(file) : format;
-    Writer text = new BufferedWriter(new OutputStreamWriter(out, UTF_8), 1 << 16);
     try (Progress progress = new Progress("exporting", "entries", -1)) {
-      EntryOutput entries =
-          used == FileFormat.JSON
-              ? new JsonLines.Output(text, forms.keys(), forms.values())
-              : new CsvFile.Output(
-                  text,
-                  used == FileFormat.TSV ? '\t' : ',',
-                  forms.keys(),
-                  forms.values(),
-                  withExpiries);
+      EntryOutput entries = output(out);
       Unloading done = new Unloading(entries, withoutLarge, withExpiries, progress);
       from.forEach(keys, false, done);
-      text.flush();
+      entries.finish();
       return done;
     }
+  }
+
+  private EntryOutput output(OutputStream out) throws IOException {
+    return switch (format == null ? FileFormat.of(file) : format) {
+      case JSON -> new JsonLines.Output(text(out), forms.keys(), forms.values());
+      case CSV -> new CsvFile.Output(text(out), ',', forms.keys(), forms.values(), withExpiries);
+      case TSV -> new CsvFile.Output(text(out), '\t', forms.keys(), forms.values(), withExpiries);
+      case XLSX -> new XlsxOutput(out, forms.keys(), forms.values(), withExpiries);
+    };
+  }
+
+  private static Writer text(OutputStream out) {
+    return new BufferedWriter(new OutputStreamWriter(out, UTF_8), 1 << 16);
   }
 }

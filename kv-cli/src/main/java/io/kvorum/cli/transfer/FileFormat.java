@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 enum FileFormat {
   JSON,
   CSV,
-  TSV;
+  TSV,
+  XLSX;
 
   private static final Pattern JSON_NAME = Pattern.compile("(?i).*\\.(json|jsonl|ndjson)");
 
@@ -17,6 +18,9 @@ enum FileFormat {
     String name = file.toLowerCase(Locale.ROOT);
     if (name.endsWith(".tsv")) {
       return TSV;
+    }
+    if (name.endsWith(".xlsx")) {
+      return XLSX;
     }
     return name.endsWith(".csv") ? CSV : JSON;
   }

@@ -26,10 +26,11 @@ import picocli.CommandLine.Spec;
     description = "Writes the entries of a file; keys that exist get the new value.",
     footer = {
       "",
-      "Reads JSON objects like {\"key\":\"k\",\"value\":\"v\"}, and CSV with a line that names"
-          + " the columns key and value. A field or column key_hex, key_base64, value_hex or"
-          + " value_base64 holds bytes, and expire_at a time like 2030-01-31T12:00:00Z. It also"
-          + " reads the output of etcdctl get -w json, and one object like {\"k\":\"v\"}.",
+      "Reads JSON objects like {\"key\":\"k\",\"value\":\"v\"}, and CSV or a workbook (.xlsx)"
+          + " with a line that names the columns key and value. A field or column key_hex,"
+          + " key_base64, value_hex or value_base64 holds bytes, and expire_at a time like"
+          + " 2030-01-31T12:00:00Z. It also reads the output of etcdctl get -w json, and one"
+          + " object like {\"k\":\"v\"}.",
       "All input is checked before the first entry is written. What is trimmed, merged or left out"
           + " is reported.",
       "Exit code: 0 all is written, 1 it failed, 2 the file cannot be used."
@@ -43,7 +44,7 @@ public final class ImportCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "json, csv or tsv; by default the content tells")
+      description = "json, csv, tsv or xlsx; by default the content tells")
   private @Nullable FileFormat format;
 
   @Option(

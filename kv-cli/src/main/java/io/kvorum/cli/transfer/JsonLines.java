@@ -261,5 +261,10 @@ final class JsonLines {
       out.write(JsonEntry.line(entry, keys, values, expiry));
       out.write('\n');
     }
+
+    @Override
+    public void finish() throws IOException {
+      out.flush();
+    }
   }
 }

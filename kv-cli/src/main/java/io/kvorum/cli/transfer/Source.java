@@ -15,6 +15,7 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,13 +71,17 @@ final class Source implements AutoCloseable {
     }
   }
 
+  /** An empty one, which is deleted when it is closed. */
+  static FileChannel temporaryFile() throws IOException {
+    return FileChannel.open(
+        Files.createTempFile("kv-import", ""),
+        StandardOpenOption.READ,
+        StandardOpenOption.WRITE,
+        StandardOpenOption.DELETE_ON_CLOSE);
+  }
+
   private static FileChannel copy(InputStream in) throws IOException {
-    FileChannel copy =
-        FileChannel.open(
-            Files.createTempFile("kv-import", ""),
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.DELETE_ON_CLOSE);
+    FileChannel copy = temporaryFile();
     try {
       long unused = in.transferTo(Channels.newOutputStream(copy));
       return copy;
@@ -108,6 +113,26 @@ final class Source implements AutoCloseable {
    */
   void read(String task, int maxValueBytes, Notices notices, EntryVisitor visitor) {
     Reading reading = new Reading(name, maxValueBytes, notices, visitor);
+    try {
+      if (format == null ? XlsxFile.isOne(new FromStart(count -> {})) : format == FileFormat.XLSX) {
+        readWorkbook(task, reading);
+      } else {
+        readText(task, reading);
+      }
+    } catch (IOException e) {
+      throw unreadable(name, e);
+    }
+  }
+
+  private void readWorkbook(String task, Reading reading) throws IOException {
+    XlsxFile.checkKind(name, new FromStart(count -> {}));
+    try (Progress progress = new Progress(task, "rows", -1);
+        XlsxArchive archive = XlsxArchive.open(name, new FromStart(count -> {}))) {
+      XlsxFile.read(archive, reading, progress);
+    }
+  }
+
+  private void readText(String task, Reading reading) throws IOException {
     try (Progress progress = new Progress(task, "bytes", content.size())) {
       BufferedReader text = text(progress);
       if (isJson(text)) {
@@ -116,13 +141,11 @@ final class Source implements AutoCloseable {
       } else {
         CsvFile.read(text, reading);
       }
-    } catch (IOException e) {
-      throw unreadable(name, e);
     }
   }
 
   private BufferedReader text(Progress progress) throws IOException {
-    return InputText.open(new FromStart(progress), charset);
+    return InputText.open(new FromStart(progress::reached), charset);
   }
 
   private boolean isJson(BufferedReader text) throws IOException {
@@ -159,10 +182,10 @@ final class Source implements AutoCloseable {
   /** The content once more; it tells how much was read. Closing it leaves the file open. */
   private final class FromStart extends InputStream {
 
-    private final Progress progress;
+    private final LongConsumer progress;
     private long count;
 
-    FromStart(Progress progress) {
+    FromStart(LongConsumer progress) {
       this.progress = progress;
     }
 
@@ -177,7 +200,7 @@ final class Source implements AutoCloseable {
       int read = content.read(ByteBuffer.wrap(bytes, offset, length), count);
       if (read > 0) {
         count += read;
-        progress.reached(count);
+        progress.accept(count);
       }
       return read;
     }

@@ -88,9 +88,9 @@ final class Unloading implements KeySpace.Visitor {
     left++;
   }
 
-  /** What the file lacks, apart from large values. */
+  /** What the file lacks or may lose, apart from large values. */
   List<String> warnings() {
-    List<String> all = new ArrayList<>();
+    List<String> all = new ArrayList<>(out.warnings());
     if (ofLibrary > 0) {
       all.add(
           ofLibrary + " entries were left out, because keys below " + LockKeys.NAME + " are locks");

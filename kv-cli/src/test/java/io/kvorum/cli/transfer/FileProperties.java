@@ -8,8 +8,11 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.text.ByteForm;
+import io.kvorum.cli.text.Progress;
 import io.kvorum.fsm.interpret.LogTime;
 import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
@@ -129,10 +132,14 @@ class FileProperties {
       entries.put(bytes(random), random.nextInt(5) == 0 ? new byte[0] : bytes(random));
     }
     StringWriter file = new StringWriter();
+    ByteArrayOutputStream workbook = new ByteArrayOutputStream();
     EntryOutput out =
-        format == FileFormat.JSON
-            ? new JsonLines.Output(file, form, form)
-            : new CsvFile.Output(file, format == FileFormat.TSV ? '\t' : ',', form, form, expiries);
+        switch (format) {
+          case JSON -> new JsonLines.Output(file, form, form);
+          case CSV -> new CsvFile.Output(file, ',', form, form, expiries);
+          case TSV -> new CsvFile.Output(file, '\t', form, form, expiries);
+          case XLSX -> new XlsxOutput(workbook, form, form, expiries);
+        };
     List<Mutation.Put> expected = new ArrayList<>();
     for (Map.Entry<byte[], byte[]> entry : entries.entrySet()) {
       long millis = expiries && random.nextBoolean() ? 1 + (random.nextLong() >>> 18) : 0;
@@ -141,7 +148,28 @@ class FileProperties {
           millis == 0 ? null : Instant.ofEpochMilli(millis));
       expected.add(new Mutation.Put(entry.getKey(), entry.getValue(), LogTime.ofMillis(millis)));
     }
-    assertThat(read(file.toString(), format)).as(file.toString()).isEqualTo(expected);
+    out.finish();
+    assertThat(format == FileFormat.XLSX ? read(workbook) : read(file.toString(), format))
+        .as(file.toString())
+        .isEqualTo(expected);
+  }
+
+  @Property
+  void theEscapesOfAWorkbookAreUndone(@ForAll long seed) {
+    List<String> pieces = List.of("_", "x", "_x0041", "_x005F", "_x000D_", "\r", "\0", "$", "\\");
+    String text = text(pieces, 6, new Random(seed));
+    assertThat(XlsxText.unescaped(XlsxText.escaped(text))).isEqualTo(text);
+  }
+
+  private static List<Mutation.Put> read(ByteArrayOutputStream workbook) throws IOException {
+    List<Mutation.Put> read = new ArrayList<>();
+    Reading reading = new Reading("f", 1_000, new Notices(), (entry, place) -> read.add(entry));
+    try (XlsxArchive archive =
+            XlsxArchive.open("f", new ByteArrayInputStream(workbook.toByteArray()));
+        Progress progress = new Progress("reading", "rows", -1)) {
+      XlsxFile.read(archive, reading, progress);
+    }
+    return read;
   }
 
   private static byte[] bytes(Random random) {
