@@ -71,6 +71,7 @@ final class RuntimeRuleTest {
           Map.entry("api.lock.Lease", THREAD),
           // A store opens without a node, and these wait for RocksDB.
           Map.entry("store.rocks.Flusher", BOTH),
+          Map.entry("store.rocks.TombstoneWriter", EnumSet.of(Use.THREAD, Use.CLOCK, Use.SLEEP)),
           Map.entry("store.rocks.db.BackgroundWork", THREAD),
           Map.entry("store.rocks.db.BoundedOpen", BOTH),
           Map.entry("store.rocks.db.RocksLibrary", CLOCK),

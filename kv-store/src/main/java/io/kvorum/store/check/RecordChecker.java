@@ -84,7 +84,7 @@ final class RecordChecker {
       }
       int ordinal = StoreKeys.prefixDeleteOrdinal(key);
       if (ordinal < 0 || !ordinals.add(ordinal)) {
-        problem(key, "has ordinal " + ordinal + ", which another one of its batch has (F4)");
+        problem(key, "has ordinal " + ordinal + ", which another one has (F4)");
       }
     } catch (RuntimeException e) {
       problem(key, "is no prefix delete: " + e.getMessage());

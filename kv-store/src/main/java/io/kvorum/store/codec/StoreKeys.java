@@ -210,7 +210,7 @@ public final class StoreKeys {
     return BigEndian.getLong(garbageKey, 1);
   }
 
-  /** A prefix delete under way; {@code ordinal} is its place in its batch. */
+  /** A prefix delete under way; {@code ordinal} is its place among those that stand. */
   public static byte[] prefixDelete(long commitTs, int ordinal) {
     byte[] key = new byte[1 + Long.BYTES + Integer.BYTES];
     key[0] = PREFIX_DELETE;
@@ -224,7 +224,7 @@ public final class StoreKeys {
     return BigEndian.getLong(prefixDeleteKey, 1);
   }
 
-  /** The place of a prefix delete in its batch. */
+  /** The place of a prefix delete among those that stand. */
   public static int prefixDeleteOrdinal(byte[] prefixDeleteKey) {
     return BigEndian.getInt(prefixDeleteKey, 1 + Long.BYTES);
   }

@@ -73,8 +73,10 @@
  *       collect. Versions that the watermark has passed and a collector has finished with need
  *       none.
  *   <li>F4. A 'd' record stands exactly while its tombstones are still being written. Whoever reads
- *       meanwhile applies it on top. All that stand at one time are of one batch, and are applied
- *       in the order of their ordinals.
+ *       meanwhile applies it on top. All that stand at one time have different ordinals, and are
+ *       applied in the order of these. No version that was written after it, of a key that it
+ *       covers, is at or below its timestamp, except tombstones. Nothing was collected at a
+ *       watermark that has reached it.
  *   <li>F5. {@code lastCommitTs} is at least every commit timestamp ever written.
  *   <li>F6. What a link leads to is a version of the same key with a lower commit timestamp; or its
  *       undo record is gone, and was due at or below the watermark. An undo record is due no

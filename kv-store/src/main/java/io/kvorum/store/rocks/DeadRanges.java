@@ -8,7 +8,9 @@ import io.kvorum.store.rocks.db.RecordIterator;
 import io.kvorum.store.rocks.db.RecordReader;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /*
@@ -19,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Only the holder of the write mutex changes the ranges, and takes a key out before the write of that key
  * reaches the database. So whatever a database shows while a list is in force, nothing in the list's
  * ranges is live. A walk at a pinned view uses a list that was in force when the view was pinned.
+ *
+ * A key that a standing prefix delete hides counts as dead, though its record does not say so yet.
  *
  * A range serves only reads at or above the last of its deletes. That is why what was deleted just now
  * gets a range of its own beside an old, long one, until it has grown to half the length of that.
@@ -38,6 +42,9 @@ final class DeadRanges {
 
   /** Of the two bounds of a range together: with longer ones it is not worth its memory. */
   private static final int LONGEST_BOUNDS = 4_096;
+
+  /** Stands for the end of all keys, since a range needs one. The few above it stay unknown. */
+  private static final byte[] HIGH_KEY = {-1, -1, -1, -1, -1, -1, -1, -1};
 
   /**
    * The keys {@code from <= key < to}.
@@ -106,7 +113,7 @@ final class DeadRanges {
     return known;
   }
 
-  /** To be called before a version of the key is written. */
+  /** To be called before a value of the key is written. */
   void writes(byte[] key) {
     List<Range> ranges = known.ranges;
     int index = known.firstEndingAbove(key);
@@ -115,9 +122,55 @@ final class DeadRanges {
     }
   }
 
-  /** To be called for each key that a write deletes, in the order of the keys. */
-  void deletes(byte[] key) {
+  /** To be called before a tombstone is written, in the order of the keys. */
+  void deletes(byte[] key, long commitTs) {
+    Range range = known.at(key, Long.MAX_VALUE);
+    if (range != null && commitTs > range.since()) {
+      writes(key);
+    }
     firstDeleted = deleted++ == 0 ? key : firstDeleted;
+  }
+
+  /**
+   * Learns that a committed delete has left nothing live with the prefix.
+   *
+   * @param spared keys that it does not hold for
+   */
+  void cleared(byte[] prefix, List<KeyRange> spared, long commitTs) {
+    byte[] end = Objects.requireNonNullElse(KeyRange.prefix(prefix).end(), HIGH_KEY);
+    List<KeyRange> inOrder = new ArrayList<>(spared);
+    inOrder.sort(Comparator.comparing(DeadRanges::start, Arrays::compareUnsigned));
+    inOrder.add(KeyRange.from(end));
+    byte[] from = prefix;
+    for (KeyRange gap : inOrder.subList(0, Math.min(inOrder.size(), MOST_RANGES))) {
+      byte[] to = Arrays.compareUnsigned(start(gap), end) < 0 ? start(gap) : end;
+      if (Arrays.compareUnsigned(from, to) < 0) {
+        add(new Range(from, to, commitTs, FEWEST_KEYS));
+      }
+      byte[] after = gap.end();
+      if (after == null) {
+        return;
+      }
+      from = Arrays.compareUnsigned(from, after) < 0 ? after : from;
+    }
+  }
+
+  /**
+   * Forgets the end of a cleared prefix, in which no record stands. Each key that is appended there
+   * would split the range.
+   *
+   * @param end null: of all keys
+   */
+  void endsAt(byte[] from, byte @Nullable [] end) {
+    byte[] to = Objects.requireNonNullElse(end, HIGH_KEY);
+    Range last = known.at(from, Long.MAX_VALUE);
+    if (last != null && Arrays.equals(last.to(), to)) {
+      publish(without(known.ranges, from, to));
+    }
+  }
+
+  private static byte[] start(KeyRange range) {
+    return Objects.requireNonNullElse(range.start(), new byte[0]);
   }
 
   /**
@@ -248,7 +301,7 @@ final class DeadRanges {
   }
 
   /** The lowest key above this one. */
-  private static byte[] after(byte[] key) {
+  static byte[] after(byte[] key) {
     return Arrays.copyOf(key, key.length + 1);
   }
 

@@ -69,7 +69,7 @@ final class Engine implements AutoCloseable {
     this.applied = position(db.get(StoreKeys.applied()));
     byte[] times = db.get(StoreKeys.timestamps());
     this.timestamps = times == null ? Timestamps.ZERO : StoreRecords.decodeTimestamps(times);
-    this.prefixDeletes = new PrefixDeletes(db);
+    this.prefixDeletes = new PrefixDeletes(db, dead, this);
     this.collector = new Collector(db);
     this.newest = new NewestCache(db.memory().newest());
     // Opening has moved what the write-ahead log held into table files.
@@ -81,9 +81,7 @@ final class Engine implements AutoCloseable {
             : null;
   }
 
-  /**
-   * Opens a generation that exists, and finishes the prefix deletes that a crash left half done.
-   */
+  /** Opens a generation that exists. */
   static Engine open(Path dir, StoreOptions options, Durability durability, FailStop failStop) {
     return open(dir, options, null, durability, failStop, false);
   }
@@ -113,7 +111,6 @@ final class Engine implements AutoCloseable {
     try {
       checkFormat(db, dir, create);
       Engine engine = new Engine(db, failStop, durability.fsmSyncMode(), dir, options);
-      engine.prefixDeletes.finish(engine.prefixDeletes.stored(null), engine);
       if (engine.flusher != null) {
         engine.flusher.start();
       }
@@ -197,6 +194,10 @@ final class Engine implements AutoCloseable {
     return db;
   }
 
+  PrefixDeletes prefixDeletes() {
+    return prefixDeletes;
+  }
+
   Collector collector() {
     return collector;
   }
@@ -213,16 +214,18 @@ final class Engine implements AutoCloseable {
   /** The version that a read at {@code ts} finds live; null when it finds none. */
   byte @Nullable [] liveAt(byte[] key, long ts) {
     checkReadable(ts);
-    long epoch = prefixDeletes.epoch();
+    PrefixDeletes.Standing standing = prefixDeletes.standing();
+    List<PrefixDelete> deletes = standing.deletes();
     byte[] cached = cachedAt(key, ts);
     byte[] version = cached != null ? cached : versionAt(null, key, ts);
-    if (prefixDeletes.mayHaveRunSince(epoch)) {
+    if (!prefixDeletes.haveStood(standing)) {
       try (View view = view()) {
         version = versionAt(view, key, ts);
-        if (version != null && view.hides(key, VersionBytes.commitTs(version), ts)) {
-          version = null;
-        }
+        deletes = view.prefixDeletes();
       }
+    }
+    if (version != null && Overlay.hides(deletes, key, version, ts)) {
+      version = null;
     }
     checkReadable(ts); // a collector may have passed while we read
     return version != null && VersionBytes.isLiveAt(version, ts) ? version : null;
@@ -248,14 +251,18 @@ final class Engine implements AutoCloseable {
   }
 
   OptionalLong latestCommitTs(byte[] key) {
-    long epoch = prefixDeletes.epoch();
+    PrefixDeletes.Standing standing = prefixDeletes.standing();
+    List<PrefixDelete> deletes = standing.deletes();
     byte[] newest = db.get(StoreKeys.newest(key));
-    if (prefixDeletes.mayHaveRunSince(epoch)) {
+    if (!prefixDeletes.haveStood(standing)) {
       try (View view = view()) {
-        return view.latestCommitTs(key);
+        newest = view.get(StoreKeys.newest(key));
+        deletes = view.prefixDeletes();
       }
     }
-    return newest == null ? OptionalLong.empty() : OptionalLong.of(VersionBytes.commitTs(newest));
+    return newest == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(VersionBytes.commitTs(Overlay.newest(deletes, key, newest)));
   }
 
   /** The value of a state record; null when there is none. */
@@ -271,6 +278,11 @@ final class Engine implements AutoCloseable {
   /** When garbage is due next, above a timestamp. */
   OptionalLong nextGarbageTs(long ts) {
     LongStream.Builder next = LongStream.builder();
+    for (PrefixDelete delete : prefixDeletes.standing().deletes()) { // first: it may end meanwhile
+      if (delete.commitTs() > ts) {
+        next.add(delete.commitTs());
+      }
+    }
     byte[] from = StoreKeys.garbageAfter(ts);
     try (RecordIterator due = db.records(from, StoreKeys.garbageAfter(Long.MAX_VALUE))) {
       if (due.first()) {
@@ -295,17 +307,21 @@ final class Engine implements AutoCloseable {
   PendingBatch begin() {
     newest.allocate();
     recentRecords.allocate();
-    return new PendingBatch(db, newest, new PendingRecords(db, recentRecords), dead, timestamps);
+    PendingRecords records = new PendingRecords(db, recentRecords);
+    return new PendingBatch(db, newest, records, dead, prefixDeletes, timestamps);
   }
 
-  /** Writes the batch, fsynced on return. */
+  /** Writes the batch, fsynced on return, and all tombstones of its prefix deletes. */
   void commitDirect(PendingBatch pending) {
     logEarlierWrites();
     commit(pending, null);
     hasSynced(applied);
+    if (!pending.prefixDeletes().isEmpty()) {
+      prefixDeletes.finish();
+    }
   }
 
-  /** Writes the batch and the position, durable as the sync mode says. */
+  /** Writes the batch and the position, durable as the sync mode says. Its prefix deletes stand. */
   void commitRaft(PendingBatch pending, LogPosition position) {
     commit(pending, position);
   }
@@ -338,12 +354,9 @@ final class Engine implements AutoCloseable {
       awaitRoom();
     }
     Timestamps next = new Timestamps(pending.lastCommitTs(), pending.minRetainedTs());
-    List<PrefixDelete> deletes = pending.prefixDeletes();
-    if (!deletes.isEmpty()) {
-      prefixDeletes.begin();
-    }
     BatchRecords records = new BatchRecords();
     pending.writeTo(records);
+    PrefixDeletes.Standing standing = prefixDeletes.writeTo(records, pending);
     if (!next.equals(timestamps)) {
       records.put(StoreKeys.timestamps(), StoreRecords.encode(next));
     }
@@ -362,13 +375,17 @@ final class Engine implements AutoCloseable {
     }
     pending.wasWritten();
     timestamps = next;
-    if (!deletes.isEmpty()) {
-      prefixDeletes.finish(prefixDeletes.stored(null), this);
-    }
+    prefixDeletes.wasWritten(standing);
     if (position != null) {
       applied = position;
     }
     dead.learn(db, next.lastCommitTs());
+  }
+
+  /** Writes a step of a prefix delete. */
+  void writeTombstones(PendingBatch pending, List<byte[]> deletedRecords) {
+    writeRepeatable(pending, deletedRecords);
+    dead.learn(db, timestamps.lastCommitTs());
   }
 
   /** Writes what is done again after a crash, without waiting for the disk. */
@@ -423,7 +440,9 @@ final class Engine implements AutoCloseable {
    * @return whether more is left
    */
   boolean collectSome() {
-    return collector.collectSome(timestamps.minRetainedTs(), this);
+    // The garbage of a prefix delete is due at its timestamp, and the collector never goes back.
+    long watermark = timestamps.minRetainedTs();
+    return prefixDeletes.stepUpTo(watermark) || collector.collectSome(watermark, this);
   }
 
   // ---- whole files ---------------------------------------------------------------------------

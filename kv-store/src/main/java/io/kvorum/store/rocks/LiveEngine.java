@@ -19,6 +19,7 @@ final class LiveEngine implements AutoCloseable {
   private final Generations generations;
   private final Leases leases;
   private final WriteMutex mutex;
+  private final TombstoneWriter tombstones;
 
   /** Held while the content is being replaced: a close waits for that. */
   private final ReentrantLock replacement = new ReentrantLock();
@@ -30,15 +31,24 @@ final class LiveEngine implements AutoCloseable {
 
   /** Owns both from now on. */
   LiveEngine(Path directory, Generations generations, Engine engine) {
+    this(directory, generations, engine, TombstoneWriter.Pace.USUAL);
+  }
+
+  LiveEngine(Path directory, Generations generations, Engine engine, TombstoneWriter.Pace pace) {
     this.generations = generations;
     this.engine = engine;
     this.leases = new Leases("the store in " + directory);
     this.mutex = new WriteMutex(leases);
+    this.tombstones = new TombstoneWriter(this, String.valueOf(directory.getFileName()), pace);
   }
 
   /** To be used under a lease. */
   Engine get() {
     return engine;
+  }
+
+  TombstoneWriter tombstones() {
+    return tombstones;
   }
 
   Leases leases() {
@@ -144,6 +154,7 @@ final class LiveEngine implements AutoCloseable {
             next.onFailure(failureListener);
             old.discard();
           });
+      tombstones.resume();
       generations.deleteOthers();
     } finally {
       replacement.unlock();
@@ -175,5 +186,6 @@ final class LiveEngine implements AutoCloseable {
     } finally {
       replacement.unlock();
     }
+    tombstones.awaitEnd();
   }
 }

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * the end: a key that a group of entries writes ten times costs one 'n' record, and what it replaces
  * shares undo records with what the group replaces elsewhere. The newest version of a key is read from
  * the database when the key is first touched, and since the owner holds the write mutex it stays true
- * until the batch is written.
+ * until the batch is written. At that moment the key also gets the tombstones that standing prefix
+ * deletes owe it, so the rest of the batch need not know of them.
  */
 
 /**
@@ -39,12 +40,21 @@ final class PendingBatch {
   private final Map<HashedKey, PendingVersions> touched = new HashMap<>();
   private final NavigableMap<Long, List<byte[]>> garbage = new TreeMap<>();
   private final List<PrefixDelete> prefixDeletes = new ArrayList<>();
+  private final PrefixDeletes earlierDeletes;
   private final PendingRecords records;
   private final long storedCommitTs;
   private long lastCommitTs;
   private long minRetainedTs;
   private long approximateBytes;
   private boolean keepsOutFirstRelease;
+
+  /** The prefix deletes of earlier batches that still lack tombstones. */
+  private List<PrefixDelete> standing;
+
+  private boolean finishesStandingDeletes;
+
+  /** Whether no prefix delete of this batch is below a commit that came before it. */
+  private boolean deletesInOrder = true;
 
   /** Whether it has a version at or below the store's last commit. */
   private boolean changesThePast;
@@ -57,7 +67,10 @@ final class PendingBatch {
       NewestCache cache,
       PendingRecords records,
       DeadRanges dead,
+      PrefixDeletes earlierDeletes,
       Timestamps timestamps) {
+    this.earlierDeletes = earlierDeletes;
+    this.standing = earlierDeletes.standing().deletes();
     this.db = db;
     this.cache = cache;
     this.dead = dead;
@@ -97,6 +110,11 @@ final class PendingBatch {
     return prefixDeletes;
   }
 
+  /** Whether the deletes of earlier batches have all their tombstones once this one is written. */
+  boolean finishesStandingDeletes() {
+    return finishesStandingDeletes;
+  }
+
   /** A commit timestamp that this batch makes, whether or not it writes a version. */
   void commitsAt(long commitTs) {
     lastCommitTs = Math.max(lastCommitTs, commitTs);
@@ -123,11 +141,18 @@ final class PendingBatch {
   }
 
   /** Takes in what the database holds as the newest version of a key that is not known yet. */
+  void admit(byte[] key, byte[] newest) {
+    admit(new HashedKey(key), newest);
+  }
+
   private PendingVersions admit(HashedKey callersKey, byte @Nullable [] newest) {
     HashedKey key = callersKey.copy();
     PendingVersions versions = new PendingVersions(db, key.bytes(), newest);
     touched.put(key, versions);
     approximateBytes += key.bytes().length + (newest == null ? 0 : newest.length);
+    for (PrefixDelete delete : standing) {
+      apply(delete, versions);
+    }
     for (PrefixDelete delete : prefixDeletes) {
       apply(delete, versions);
     }
@@ -139,20 +164,16 @@ final class PendingBatch {
    * newest, at an existing timestamp it replaces, below it is an older one.
    */
   void write(byte[] key, byte[] version) {
-    if (isBelowAPrefixDelete(key, VersionBytes.commitTs(version))) {
+    // A delete would hide a version at or below it, though the delete came first.
+    if (Overlay.hides(standing, key, version, Long.MAX_VALUE)) {
+      earlierDeletes.finishExcept(held -> touched.containsKey(new HashedKey(held)));
+      standing = List.of();
+      finishesStandingDeletes = true;
+    }
+    if (Overlay.hides(prefixDeletes, key, version, Long.MAX_VALUE)) {
       settlePrefixDeletes();
     }
     write(load(key), version);
-  }
-
-  /** Whether a prefix delete of this batch would hide the version, though it came before it. */
-  private boolean isBelowAPrefixDelete(byte[] key, long ts) {
-    for (PrefixDelete delete : prefixDeletes) {
-      if (ts <= delete.commitTs() && delete.covers(key)) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /**
@@ -205,6 +226,7 @@ final class PendingBatch {
    * Deletes what the prefix covers: the keys of this batch now, all others when they are loaded.
    */
   void deletePrefix(PrefixDelete delete) {
+    deletesInOrder &= delete.commitTs() >= lastCommitTs;
     commitsAt(delete.commitTs());
     for (PendingVersions versions : touched.values()) {
       apply(delete, versions);
@@ -212,17 +234,31 @@ final class PendingBatch {
     prefixDeletes.add(delete);
   }
 
-  /** Writes the tombstone of one key, if the delete covers it and finds it visible. */
-  void apply(PrefixDelete delete, byte[] key) {
-    apply(delete, load(key));
+  /**
+   * Says that the keys of a delete of this batch are dead, so that no walk steps over them while
+   * they lack tombstones. To be called right after the batch was written.
+   */
+  void declareDead(PrefixDelete delete) {
+    if (!deletesInOrder) {
+      return; // versions above the delete survive it
+    }
+    List<KeyRange> spared = new ArrayList<>();
+    if (delete.excludePrefix() != null) {
+      spared.add(KeyRange.prefix(delete.excludePrefix()));
+    }
+    for (PendingVersions versions : touched.values()) {
+      byte[] newest = versions.newest();
+      boolean isLater = newest != null && VersionBytes.commitTs(newest) > delete.commitTs();
+      if (isLater && delete.covers(versions.key())) {
+        spared.add(KeyRange.of(versions.key(), DeadRanges.after(versions.key())));
+      }
+    }
+    dead.cleared(delete.prefix(), spared, delete.commitTs());
   }
 
   private void apply(PrefixDelete delete, PendingVersions versions) {
-    if (delete.covers(versions.key())) {
-      byte[] visible = versions.at(delete.commitTs());
-      if (visible != null && VersionBytes.isLiveAt(visible, delete.commitTs())) {
-        write(versions, VersionBytes.tombstone(delete.commitTs()));
-      }
+    if (versions.isDeletedBy(delete)) {
+      write(versions, VersionBytes.tombstone(delete.commitTs()));
     }
   }
 
@@ -244,7 +280,8 @@ final class PendingBatch {
       boolean more = stored.first();
       while (more) {
         byte[] key = StoreKeys.userKeyOfNewest(stored.key());
-        byte[] next = walk.next(key, stored.value());
+        byte[] committed = Overlay.newest(standing, key, stored.value());
+        byte[] next = walk.next(key, committed);
         if (next != null) {
           more = stored.seek(StoreKeys.newest(next)); // what the batch has written there comes then
           continue;
@@ -256,7 +293,8 @@ final class PendingBatch {
           }
         }
         byte[] pending = written.remove(key);
-        if (!visitor.visit(key, pending != null ? pending : afterDeletes(key, stored.value()))) {
+        byte[] newest = pending != null ? pending : Overlay.newest(prefixDeletes, key, committed);
+        if (!visitor.visit(key, newest)) {
           return;
         }
         more = stored.next();
@@ -276,18 +314,7 @@ final class PendingBatch {
     boolean visit(byte[] key, byte[] newest);
   }
 
-  /** A stored version as it will be once the batch's prefix deletes have been carried out. */
-  private byte[] afterDeletes(byte[] key, byte[] stored) {
-    for (PrefixDelete delete : prefixDeletes) {
-      boolean visible = VersionBytes.commitTs(stored) <= delete.commitTs();
-      if (visible && delete.covers(key) && VersionBytes.isLiveAt(stored, delete.commitTs())) {
-        return VersionBytes.tombstone(delete.commitTs()); // what comes after finds the key dead
-      }
-    }
-    return stored;
-  }
-
-  /** Adds all records of the batch, but no position and timestamps, to those of a write. */
+  /** Adds the records of the batch to a write, but no position, timestamps and prefix deletes. */
   void writeTo(BatchRecords batch) {
     if (changesThePast) {
       // Readers would find some of its keys as they were in the cache, others new in the database.
@@ -302,11 +329,12 @@ final class PendingBatch {
     List<PendingVersions> inOrder = new ArrayList<>(touched.values());
     inOrder.sort((a, b) -> Arrays.compareUnsigned(a.key(), b.key())); // memtables like it
     for (PendingVersions versions : inOrder) {
-      if (versions.newestIsNew()) {
-        dead.writes(versions.key());
-        byte[] newest = versions.newest();
-        if (newest != null && VersionBytes.isTombstone(newest)) {
-          dead.deletes(versions.key());
+      byte[] newest = versions.newest();
+      if (versions.newestIsNew() && newest != null) {
+        if (VersionBytes.isTombstone(newest)) {
+          dead.deletes(versions.key(), VersionBytes.commitTs(newest));
+        } else {
+          dead.writes(versions.key());
         }
       }
       versions.writeTo(batch, undo, minRetainedTs);
@@ -314,10 +342,6 @@ final class PendingBatch {
     undo.finish();
     for (Map.Entry<Long, List<byte[]>> due : garbage.entrySet()) {
       batch.put(StoreKeys.garbage(due.getKey(), sequence), StoreRecords.encodeKeys(due.getValue()));
-    }
-    for (int i = 0; i < prefixDeletes.size(); i++) {
-      PrefixDelete delete = prefixDeletes.get(i);
-      batch.put(StoreKeys.prefixDelete(delete.commitTs(), i), delete.encode());
     }
   }
 

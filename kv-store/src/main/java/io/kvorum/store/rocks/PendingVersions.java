@@ -2,6 +2,7 @@
 package io.kvorum.store.rocks;
 
 import io.kvorum.store.codec.Link;
+import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.UndoRef;
 import io.kvorum.store.codec.VersionBytes;
@@ -100,6 +101,12 @@ final class PendingVersions {
     }
     boolean storedIsNewer = below != null && VersionBytes.commitTs(below) > pending.getKey();
     return storedIsNewer ? below : pending.getValue();
+  }
+
+  /** Whether the delete covers the key and finds it visible, so that it gets a tombstone. */
+  boolean isDeletedBy(PrefixDelete delete) {
+    byte[] visible = delete.covers(key) ? at(delete.commitTs()) : null;
+    return visible != null && VersionBytes.isLiveAt(visible, delete.commitTs());
   }
 
   /**

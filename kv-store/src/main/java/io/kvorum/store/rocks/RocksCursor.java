@@ -68,7 +68,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
       }
       if (found != null
           && VersionBytes.isLiveAt(found, readTs)
-          && !view.hides(candidate, VersionBytes.commitTs(found), readTs)) {
+          && !Overlay.hides(view.prefixDeletes(), candidate, found, readTs)) {
         key = candidate;
         version = found;
         break;

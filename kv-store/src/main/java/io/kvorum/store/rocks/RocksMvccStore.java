@@ -26,6 +26,7 @@ import io.kvorum.store.SyncModes;
 import io.kvorum.store.codec.PrefixDelete;
 import io.kvorum.store.codec.StoreRecords.Timestamps;
 import io.kvorum.store.codec.VersionBytes;
+import io.kvorum.store.rocks.TombstoneWriter.Pace;
 import io.kvorum.store.rocks.db.BlockCache;
 import io.kvorum.store.rocks.db.Durability;
 import io.kvorum.store.rocks.db.RocksLibrary;
@@ -67,8 +68,8 @@ public final class RocksMvccStore implements CheckpointableStore {
   private final ReentrantLock compaction = new ReentrantLock();
 
   private RocksMvccStore(
-      Path directory, StoreOptions options, Generations generations, Engine engine, SyncMode mode) {
-    this.live = new LiveEngine(directory, generations, engine);
+      LiveEngine live, StoreOptions options, Generations generations, SyncMode mode) {
+    this.live = live;
     this.generations = generations;
     this.mode = mode;
     this.checks = new ArgumentChecks(options.maxValueBytes());
@@ -76,7 +77,7 @@ public final class RocksMvccStore implements CheckpointableStore {
 
   /**
    * Opens the store in a directory; creates both if they are missing. After a crash it recovers
-   * everything that was durable, and finishes interrupted prefix deletes, before it returns.
+   * everything that was durable before it returns.
    *
    * @throws io.kvorum.api.StoreLockedException if the store is open already
    * @throws io.kvorum.api.StoreCorruptException if its files are damaged or of another format
@@ -95,26 +96,40 @@ public final class RocksMvccStore implements CheckpointableStore {
    * @hidden
    */
   public static RocksMvccStore open(Path directory, StoreOptions options, BlockCache cache) {
-    return open(directory, options, cache, Durability.of(SyncModes.resolve(options)));
+    return open(directory, options, cache, Durability.of(SyncModes.resolve(options)), Pace.USUAL);
   }
 
   static RocksMvccStore open(Path directory, StoreOptions options, Durability durability) {
-    return open(directory, options, null, durability);
+    return open(directory, options, null, durability, Pace.USUAL);
   }
 
-  private static RocksMvccStore open(
-      Path directory, StoreOptions options, @Nullable BlockCache cache, Durability durability) {
+  static RocksMvccStore open(
+      Path directory,
+      StoreOptions options,
+      @Nullable BlockCache cache,
+      Durability durability,
+      Pace pace) {
     // Both refuse before anything is made. The path first: where it is wrong the JDK has no
     // management beans either, which are asked for the memory.
     String unused = NativePath.of(directory);
     MemoryBudget.ofStore(options);
     RocksLibrary.load();
     Generations generations = Generations.open(directory, options, cache, durability);
+    LiveEngine live;
     try {
-      Engine engine = generations.openCurrent();
-      return new RocksMvccStore(directory, options, generations, engine, durability.fsmSyncMode());
+      live = new LiveEngine(directory, generations, generations.openCurrent(), pace);
     } catch (RuntimeException | Error e) {
       generations.close();
+      throw e;
+    }
+    try {
+      return live.writing(
+          () -> {
+            live.tombstones().resume();
+            return new RocksMvccStore(live, options, generations, durability.fsmSyncMode());
+          });
+    } catch (RuntimeException | Error e) {
+      live.close();
       throw e;
     }
   }
@@ -141,6 +156,10 @@ public final class RocksMvccStore implements CheckpointableStore {
    */
   public long fileBytes() {
     return property("rocksdb.total-sst-files-size");
+  }
+
+  LiveEngine live() {
+    return live;
   }
 
   StoreFiles files() {

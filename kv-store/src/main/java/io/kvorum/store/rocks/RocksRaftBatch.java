@@ -236,6 +236,7 @@ final class RocksRaftBatch implements RaftBatch {
           checkThread();
           ArgumentChecks.advances(position, engine.applied());
           engine.commitRaft(pending, position);
+          live.tombstones().follow(pending);
         });
     close();
   }

@@ -14,13 +14,14 @@ import io.kvorum.store.snapshot.VersionRecord;
 import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pinned view with what the stream's header needs. Taken while no write runs, so no prefix delete
- * is half done in it.
+ * A pinned view with what the stream's header needs. Taken while no write runs. The stream holds
+ * all tombstones of prefix deletes, whether or not they are written yet.
  */
 final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
 
@@ -80,8 +81,7 @@ final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
       older.first();
       for (boolean more = newest.first(); more; more = newest.next()) {
         byte[] key = StoreKeys.userKeyOfNewest(newest.key());
-        writer.add(record(key, newest.value()));
-        writeOlder(writer, key, newest.value(), older);
+        writeVersions(writer, key, newest.value(), older);
       }
       for (boolean more = state.first(); more; more = state.next()) {
         writer.add(new StateRecord(StoreKeys.recordKeyOfState(state.key()), state.value()));
@@ -93,26 +93,35 @@ final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
   }
 
   /**
-   * Those that a read at or above the watermark can see. Others may be gone already, or not yet:
-   * the content is the same.
+   * The newest, and those that a read at or above the watermark can see. Others may be gone
+   * already, or not yet: the content is the same.
    */
-  private void writeOlder(
+  private void writeVersions(
       SnapshotWriter writer, byte[] key, byte[] newest, RecordIterator history) {
     OlderVersions versions = new OlderVersions(view, key, newest);
     long watermark = header.minRetainedTs();
-    long lastTs = VersionBytes.commitTs(newest);
-    byte[] linked = lastTs <= watermark ? null : versions.replacedBy(newest);
+    NavigableSet<Long> owed = Overlay.tombstones(view.prefixDeletes(), view, key, newest);
+    byte[] linked = newest;
     byte[] own = next(history, key, false);
-    while (lastTs > watermark && (linked != null || own != null)) {
+    boolean isNewest = true;
+    long lastTs = Long.MAX_VALUE;
+    while ((isNewest || lastTs > watermark) && (linked != null || own != null || !owed.isEmpty())) {
       long linkedTs = linked == null ? -1 : VersionBytes.commitTs(linked);
       long ownTs = own == null ? -1 : VersionBytes.commitTs(own);
       byte[] version = ownTs >= linkedTs ? own : linked;
       lastTs = Math.max(ownTs, linkedTs);
-      if (version != null && (lastTs > watermark || VersionBytes.isLiveAt(version, watermark))) {
+      if (!owed.isEmpty() && owed.last() >= lastTs) {
+        lastTs = owed.last();
+        owed.remove(lastTs);
+        version = VersionBytes.tombstone(lastTs);
+      }
+      if (version != null
+          && (isNewest || lastTs > watermark || VersionBytes.isLiveAt(version, watermark))) {
         writer.add(record(key, version));
       }
+      isNewest = false;
       if (linked != null && linkedTs == lastTs) {
-        linked = versions.replacedBy(linked);
+        linked = lastTs <= watermark ? null : versions.replacedBy(linked);
       }
       if (ownTs == lastTs) {
         own = next(history, key, true);

@@ -4,14 +4,11 @@ package io.kvorum.store.rocks;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.store.codec.PrefixDelete;
-import io.kvorum.store.codec.StoreKeys;
-import io.kvorum.store.codec.VersionBytes;
 import io.kvorum.store.rocks.db.Database;
 import io.kvorum.store.rocks.db.NativeHandle;
 import io.kvorum.store.rocks.db.RecordIterator;
 import io.kvorum.store.rocks.db.RecordReader;
 import java.util.List;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Snapshot;
 
@@ -43,7 +40,7 @@ final class View implements RecordReader, AutoCloseable {
   }
 
   static View of(Database db, PrefixDeletes prefixDeletes, DeadRanges dead) {
-    long before = prefixDeletes.epoch();
+    PrefixDeletes.Standing before = prefixDeletes.standing();
     DeadRanges.Known known = dead.known();
     Snapshot snapshot = db.takeSnapshot();
     try {
@@ -90,30 +87,9 @@ final class View implements RecordReader, AutoCloseable {
     dead.meets(range);
   }
 
-  /** Whether a prefix delete under way hides this version from a read at {@code readTs}. */
-  boolean hides(byte[] key, long versionTs, long readTs) {
-    for (PrefixDelete delete : overlay) {
-      if (delete.hides(key, versionTs, readTs)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** As the store's, with the tombstones of prefix deletes that are not written yet. */
-  OptionalLong latestCommitTs(byte[] key) {
-    byte[] newest = get(StoreKeys.newest(key));
-    if (newest == null) {
-      return OptionalLong.empty();
-    }
-    long latest = VersionBytes.commitTs(newest);
-    for (PrefixDelete delete : overlay) { // in the order of their commit
-      boolean live = VersionBytes.isLiveAt(newest, delete.commitTs());
-      if (live && latest <= delete.commitTs() && delete.covers(key)) {
-        return OptionalLong.of(delete.commitTs()); // what comes after finds the key dead
-      }
-    }
-    return OptionalLong.of(latest);
+  /** The prefix deletes that lack tombstones here, see {@link Overlay}. */
+  List<PrefixDelete> prefixDeletes() {
+    return overlay;
   }
 
   @Override

@@ -13,6 +13,8 @@
  *       UndoWriter}: where what is replaced goes; {@code OlderVersions}: how that is found again;
  *   <li>{@code DeadRanges}: where nothing is live, so that walks do not step over what was deleted;
  *   <li>{@code PrefixDeletes} and {@code Collector}: the two writers that need more than one batch;
+ *       {@code TombstoneWriter}: the thread of the first; {@code Overlay}: how reads see its work
+ *       done;
  *   <li>{@code Flusher}: the thread that brings memory to disk in {@code nowal} mode;
  *   <li>{@code BackgroundWork}: the threads on which all databases of the process flush and merge;
  *   <li>{@code Database}, {@code RecordIterator}, {@code View}: the owners of what is native,

@@ -76,12 +76,13 @@ final class Actions {
   }
 
   Action next() {
-    return switch (random.nextInt(34)) {
+    return switch (random.nextInt(37)) {
       case 0, 1, 2, 3, 4 -> put();
       case 5, 6 -> delete();
       case 7, 8 -> expire();
       case 9, 10, 11, 12, 13 -> apply();
-      case 14, 15 -> deletePrefix();
+      case 14, 15, 34, 35 -> deletePrefix();
+      case 36 -> action("write tombstones", Subject::writeTombstones);
       case 16, 17, 18 -> batch();
       case 19 -> {
         long ts = random.nextInt(6);

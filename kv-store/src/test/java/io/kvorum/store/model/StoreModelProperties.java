@@ -11,6 +11,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.store.check.StoreCheck;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StepwiseStores;
 import io.kvorum.store.rocks.TableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,7 +81,12 @@ class StoreModelProperties {
         new StoreSubject.Disk() {
           @Override
           public CheckpointableStore open() {
-            return RocksMvccStore.open(dir.resolve("store"), options);
+            return StepwiseStores.open(dir.resolve("store"), options, 1);
+          }
+
+          @Override
+          public void writeTombstones(CheckpointableStore store) {
+            boolean unused = StepwiseStores.step((RocksMvccStore) store);
           }
 
           @Override
@@ -95,7 +101,7 @@ class StoreModelProperties {
     }
   }
 
-  /** Compares after each action; at the end also the streams with that of the first one. */
+  /** Compares after each action, also the last one's stream with that of the first one. */
   private static void run(long seed, StoreSubject last, List<StoreSubject> subjects) {
     Actions actions = new Actions(seed);
     List<byte[]> keys = new ArrayList<>();
@@ -114,9 +120,9 @@ class StoreModelProperties {
           assertThat(action.run().apply(subject)).as("after %s", done).isEqualTo(expected);
           assertThat(observe(subject, keys)).as("after %s", done).isEqualTo(seen);
         }
+        assertThat(last.stream()).as("after %s", done).isEqualTo(subjects.get(0).stream());
       }
     }
-    assertThat(last.stream()).as("after %s", done).isEqualTo(subjects.get(0).stream());
   }
 
   private static List<String> observe(Subject subject, List<byte[]> keys) {

@@ -45,6 +45,8 @@ final class StoreSubject implements Subject {
     CheckpointableStore open();
 
     void rewriteFiles(CheckpointableStore store, boolean merge);
+
+    void writeTombstones(CheckpointableStore store);
   }
 
   /**
@@ -282,6 +284,13 @@ final class StoreSubject implements Subject {
   public void rewriteFiles(boolean merge) {
     if (disk != null) {
       disk.rewriteFiles(store, merge);
+    }
+  }
+
+  @Override
+  public void writeTombstones() {
+    if (disk != null) {
+      disk.writeTombstones(store);
     }
   }
 

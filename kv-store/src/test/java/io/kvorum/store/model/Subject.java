@@ -50,6 +50,9 @@ interface Subject extends AutoCloseable {
 
   void reopen();
 
+  /** Writes a few of the tombstones that prefix deletes still lack. Changes no answer. */
+  default void writeTombstones() {}
+
   /** Writes the content into table files; with {@code merge}, also merges those. */
   void rewriteFiles(boolean merge);
 

@@ -18,6 +18,18 @@ public final class RelaxedStores {
     return RocksMvccStore.open(directory, options, new Durability(mode, false));
   }
 
+  /** A store whose prefix deletes get two tombstones at a time, when {@link #step} is called. */
+  public static RocksMvccStore openStepwise(Path directory, StoreOptions options) {
+    Durability durability = Durability.of(SyncModes.resolve(options));
+    TombstoneWriter.Pace pace = new TombstoneWriter.Pace(2, false);
+    return RocksMvccStore.open(directory, options, null, durability, pace);
+  }
+
+  /** Writes the next tombstones of a prefix delete, if one stands. */
+  public static void step(RocksMvccStore store) {
+    boolean unused = store.live().tombstones().step();
+  }
+
   /** Has RocksDB write its memtable to a file, as it does when one is full. */
   public static void flush(RocksMvccStore store) {
     store.rewriteFiles(false);

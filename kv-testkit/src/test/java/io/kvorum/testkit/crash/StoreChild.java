@@ -63,7 +63,7 @@ final class StoreChild {
   static RocksMvccStore open(Path directory, SyncMode mode, Wrong wrong) {
     return wrong == Wrong.RELAXED_DIRECT || wrong == Wrong.POSITION_APART
         ? RelaxedStores.open(directory, options(mode))
-        : RocksMvccStore.open(directory, options(mode));
+        : RelaxedStores.openStepwise(directory, options(mode)); // so crashes meet deletes half done
   }
 
   public static void main(String[] args) throws Exception {
@@ -91,6 +91,7 @@ final class StoreChild {
       if (wrong == Wrong.POSITION_APART) {
         writeApart(group);
       } else {
+        RelaxedStores.step(store);
         write(group);
       }
       acks.record(GROUP + Math.max(0, store.durablePosition().index()));

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.store.rocks;
+
+import io.kvorum.api.StoreOptions;
+import io.kvorum.store.SyncModes;
+import io.kvorum.store.rocks.db.Durability;
+import java.nio.file.Path;
+
+/** Stores without a thread for tombstones: their prefix deletes stand until a test goes on. */
+public final class StepwiseStores {
+  private StepwiseStores() {}
+
+  public static RocksMvccStore open(Path dir, StoreOptions options, int keysPerStep) {
+    Durability durability = Durability.of(SyncModes.resolve(options));
+    TombstoneWriter.Pace pace = new TombstoneWriter.Pace(keysPerStep, false);
+    return RocksMvccStore.open(dir, options, null, durability, pace);
+  }
+
+  /** Writes the next tombstones; returns whether a delete still stands. */
+  public static boolean step(RocksMvccStore store) {
+    return store.live().tombstones().step();
+  }
+
+  /** How many deletes lack tombstones. */
+  static int standing(RocksMvccStore store) {
+    return store.live().get().prefixDeletes().standing().deletes().size();
+  }
+}
