@@ -21,20 +21,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one validator of what callers hand to a store, so that both stores refuse the same input with
- * the same words, before anything has changed.
+ * The one validator of a store's arguments, so that both stores refuse the same input with the same
+ * words, before anything has changed.
  */
 public final class ArgumentChecks {
 
   /**
-   * For what stands in a log. All replicas must make the same of it, so it is not checked against
-   * the limit of one of them, but against the highest there is.
+   * The checks for the entries of a log. All replicas must interpret an entry alike, so it is
+   * checked against the highest possible limit, not against the limit of one replica.
    */
   public static final ArgumentChecks OF_LOG =
       new ArgumentChecks(StoreOptions.HIGHEST_MAX_VALUE_BYTES);
 
   /**
-   * RocksDB builds a checkpoint under its name with this suffix, and deletes what it finds there.
+   * RocksDB builds a checkpoint under its name with this suffix, and deletes any files that it
+   * finds there.
    */
   public static final String STAGING_SUFFIX = ".tmp";
 
@@ -83,7 +84,7 @@ public final class ArgumentChecks {
     notNull(range, "range");
   }
 
-  /** A prefix and what it leaves out. */
+  /** A prefix and the prefix that it excludes. */
   public static void prefix(byte[] prefix, byte @Nullable [] excludePrefix) {
     notNull(prefix, "prefix");
     keyLength(prefix, "prefix");
@@ -150,7 +151,7 @@ public final class ArgumentChecks {
     }
   }
 
-  /** More keys than the caller is ready to look at. */
+  /** The error for a range with more keys than the caller allows. */
   public static InvalidArgumentException tooManyKeys(KeyRange range, int maxKeys) {
     return new InvalidArgumentException(
         range + " holds more than " + maxKeys + " keys, the limit for a range that is checked");
@@ -173,12 +174,12 @@ public final class ArgumentChecks {
     }
   }
 
-  /** The one who may end a long operation. */
+  /** The handle that may cancel a long operation. */
   public static void cancellation(Cancellation cancel) {
     notNull(cancel, "cancel");
   }
 
-  /** Where a snapshot is read from. */
+  /** The stream from which a snapshot is read. */
   public static void stream(InputStream in) {
     notNull(in, "in");
   }
@@ -190,14 +191,17 @@ public final class ArgumentChecks {
     }
   }
 
-  /** Anything that must be given. */
+  /** Any argument that must be given. */
   public static void notNull(@Nullable Object value, String name) {
     if (value == null) {
       throw new InvalidArgumentException(name + " is null; it must not be");
     }
   }
 
-  /** Where a checkpoint is to be written: nothing yet, in a directory that can take it. */
+  /**
+   * The path of a new checkpoint: it must not exist yet, and its parent directory must be able to
+   * take it.
+   */
   public static void newDirectory(Path dir) {
     notNull(dir, "dir");
     if (Files.exists(dir, LinkOption.NOFOLLOW_LINKS)) {
@@ -221,7 +225,7 @@ public final class ArgumentChecks {
     }
   }
 
-  /** Where a checkpoint is. */
+  /** The path of an existing checkpoint. */
   public static void existingDirectory(Path dir) {
     notNull(dir, "dir");
     if (!Files.isDirectory(dir)) {

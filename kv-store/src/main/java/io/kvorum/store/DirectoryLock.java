@@ -18,13 +18,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. A file lock of POSIX belongs to the process: closing any channel on the file
- * gives it up, even one that was opened only to find the lock taken. So a second opener in the same
- * process must be turned away before it opens the file. What this class has locked is in a set. Another
- * class loader has a class and a set of its own; but the JVM itself refuses to lock any file twice,
- * whoever asks. So the directory is locked too, shared and only for that refusal: the JVM remembers
- * it until the owner lets go, whatever else is opened and closed on the directory. Windows needs no
- * such guard: its locks belong to a handle.
+ * Implementation notes. A file lock of POSIX belongs to the process: closing any channel on the
+ * file releases the lock, even a channel that was opened only to find the lock taken. So a second
+ * opener in the same process must be turned away before it opens the file. This class keeps the
+ * locked directories in a set. Another class loader has a class and a set of its own; but the JVM
+ * itself refuses to lock any file twice, for any class loader. So the directory is locked too,
+ * shared and only for that refusal: the JVM remembers this lock until the owner releases it,
+ * regardless of other channels that are opened and closed on the directory. Windows needs no such
+ * guard: its locks belong to a handle.
  *
  * The file is not read or written through its channel. An interrupt of the thread would close the
  * channel, and end the lock while its owner still uses the directory.
@@ -36,7 +37,7 @@ public final class DirectoryLock implements AutoCloseable {
   private static final Set<Path> LOCKED_HERE = ConcurrentHashMap.newKeySet();
 
   private final Path key;
-  private final @Nullable FileLock guard; // held here: the JVM forgets a lock nobody refers to
+  private final @Nullable FileLock guard; // held here: the JVM forgets an unreferenced lock
   private final RandomAccessFile file;
   private final AtomicBoolean closed = new AtomicBoolean();
 

@@ -26,10 +26,11 @@ public final class DurableFiles {
   /**
    * Makes a directory and the parents that are missing, each fsynced into its own parent.
    *
-   * <p>Others may be making the same ones. The deepest that exists already is fsynced into its
-   * parent too, if that can be read: whoever made it may have died before it did so.
+   * <p>Other callers may be making the same directories. The deepest directory that exists already
+   * is fsynced into its parent too, if that can be read: its creator may have died before that
+   * fsync.
    *
-   * @throws IOException if a file stands where a directory should be, or one cannot be made
+   * @throws IOException if a file stands where a directory should be, or a directory cannot be made
    */
   public static void create(Path directory) throws IOException {
     Path absolute = directory.toAbsolutePath().normalize();
@@ -73,8 +74,8 @@ public final class DurableFiles {
   }
 
   /**
-   * Writes a file of an existing directory, in place of one that may be there; durable on return.
-   * After a power loss either is there, as a whole.
+   * Writes a file of an existing directory, in place of any old file; durable on return. After a
+   * power loss either the old or the new file is there, as a whole.
    */
   public static void replace(Path file, byte[] content) throws IOException {
     Path target = file.toAbsolutePath();
@@ -89,12 +90,12 @@ public final class DurableFiles {
     sync(to.toAbsolutePath().resolveSibling("."));
   }
 
-  /** Writes a file, over one that may be there, and fsyncs its content (not its name). */
+  /** Writes a file, over any old file, and fsyncs its content (not its name). */
   public static void write(Path file, byte[] content) throws IOException {
     write(file, ByteBuffer.wrap(content));
   }
 
-  /** The same with the remaining bytes of a buffer. */
+  /** Writes the remaining bytes of a buffer to a file, and fsyncs its content (not its name). */
   public static void write(Path file, ByteBuffer content) throws IOException {
     try (FileChannel channel =
         FileChannel.open(
@@ -129,7 +130,7 @@ public final class DurableFiles {
     }
   }
 
-  /** What a directory holds, by name; empty when it does not exist. */
+  /** The entries of a directory, by name; empty when it does not exist. */
   public static List<Path> list(Path dir) throws IOException {
     try (Stream<Path> entries = Files.list(dir)) {
       return entries.sorted().toList();

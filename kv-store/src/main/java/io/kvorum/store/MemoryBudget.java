@@ -7,24 +7,27 @@ import io.kvorum.api.StoreOptions;
 import java.lang.management.ManagementFactory;
 
 /**
- * The memory that a store or a replica may use outside of the user's own objects. Not set, it is an
- * eighth of the machine's memory, or of the container's if that has a limit, but at least {@link
- * #LOWEST_DERIVED} and at most {@link #HIGHEST_DERIVED}. Each store of a process takes its own.
+ * The memory that a store or a replica may use outside of the user's own objects. By default the
+ * budget is an eighth of the machine's memory, or of the container's if that has a limit, but at
+ * least {@link #LOWEST_DERIVED} and at most {@link #HIGHEST_DERIVED}. Each store of a process takes
+ * its own budget.
  */
 public final class MemoryBudget {
 
   private static final long MIB = 1L << 20;
   private static final int SHARE_OF_MACHINE = 8;
 
-  /** What a replica of a group of five needs at the default limits. */
+  /** The memory that a replica of a group of five needs at the default limits. */
   static final long LOWEST_DERIVED = 320 * MIB;
 
-  /** A cache that is larger pays off only for those who know their data: they set it. */
+  /**
+   * A cache that is larger pays off only for users who know their data, and these set the budget.
+   */
   static final long HIGHEST_DERIVED = 1024 * MIB;
 
   private MemoryBudget() {}
 
-  /** The budget that is set, or the one of this machine; in bytes. */
+  /** The budget that is set, or the default for this machine; in bytes. */
   public static long of(StoreOptions options) {
     long set = options.memoryBudget();
     return set == StoreOptions.MEMORY_BUDGET_OF_MACHINE ? derived(machineBytes()) : set;
@@ -35,8 +38,8 @@ public final class MemoryBudget {
   }
 
   /**
-   * The smallest budget of one store: three of the longest values, and 8 MiB. With it the memtables
-   * fit even when each has taken one longest value past its size.
+   * The smallest budget of one store: three of the longest values, and 8 MiB. With this budget the
+   * memtables fit even when each has taken one longest value past its size.
    */
   public static long lowestForStore(int maxValueBytes) {
     return StoreOptions.LOWEST_MEMORY_BUDGET + 3L * maxValueBytes;

@@ -7,9 +7,9 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
 /*
- * Implementation notes. RocksJava hands a path to RocksDB in the JVM's own form of UTF-8, whatever the
- * encoding of file names is, and that form writes a character above U+FFFF as two halves. RocksDB then
- * looks for another directory than Java has made.
+ * Implementation notes. RocksJava hands a path to RocksDB in the JVM's own form of UTF-8,
+ * regardless of the encoding of file names, and that form writes a character above U+FFFF as two
+ * halves. RocksDB then looks for another directory than Java has made.
  */
 
 /** Paths as RocksDB gets them. */
@@ -32,7 +32,8 @@ public final class NativePath {
     try {
       Path unused = Path.of(here);
     } catch (InvalidPathException e) {
-      // Java then takes another directory for this one, and parts of it do not work at all.
+      // Java then takes another directory for the working directory, and parts of it do not work at
+      // all.
       throw new InvalidArgumentException(
           "the working directory "
               + here

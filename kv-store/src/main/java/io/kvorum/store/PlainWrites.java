@@ -8,9 +8,10 @@ import java.util.function.Supplier;
 
 /*
  * Implementation notes. A plain write needs a new timestamp to conflict with a transaction, and the
- * last one to leave no old version behind. A transaction can only have begun at a timestamp that its
- * caller knows. So plain writes share one timestamp until a call shows it, or writes in another way.
- * A store that was just opened shares none: its last timestamp may have been shown before the close.
+ * last timestamp to leave no old version behind. A transaction can only have begun at a timestamp
+ * that its caller knows. So plain writes share one timestamp until a call shows it, or writes in
+ * another way. A store that was just opened shares no timestamp: its last timestamp may have been
+ * shown before the close.
  */
 
 /** Chooses the timestamps of {@code put} and {@code delete}, in both stores. Thread-safe. */
@@ -45,7 +46,9 @@ public final class PlainWrites {
     write.accept(next);
   }
 
-  /** Runs a read that shows commit timestamps. Waits for a write at the shared one, if any. */
+  /**
+   * Runs a read that shows commit timestamps. Waits for a write at the shared timestamp, if any.
+   */
   public <T> T showing(Supplier<T> read) {
     lock.readLock().lock();
     try {

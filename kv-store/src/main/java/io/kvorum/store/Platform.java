@@ -60,7 +60,7 @@ public enum Platform {
 
   /**
    * Whether RocksDB finds a file by its name in UTF-8. Its Windows library converts names to
-   * UTF-16, whatever the code page is. The other libraries hand the bytes to the system.
+   * UTF-16, regardless of the code page. The other libraries hand the bytes to the system.
    *
    * @param encoding the encoding of file names in this process
    */

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Which sync mode a store runs in. The options win over the system property, the property over the
- * environment. A name that is empty counts as not given; one that is unknown means {@link
+ * environment. A name that is empty counts as not given; an unknown name means {@link
  * SyncMode#SYNC}, with a warning, because a typing error must never cost durability.
  */
 public final class SyncModes {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What both stores share: argument checks, conflict counters, and the budget of memory. */
+/**
+ * The code that both stores share: argument checks, conflict counters, and the budget of memory.
+ */
 @NullMarked
 package io.kvorum.store;
 

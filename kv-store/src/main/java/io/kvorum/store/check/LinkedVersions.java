@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Walks from the newest version of one key along the links, and keeps what breaks F6. */
+/** Walks from the newest version of one key along the links, and collects the violations of F6. */
 final class LinkedVersions {
 
   private final StoredRecords records;
@@ -27,7 +27,7 @@ final class LinkedVersions {
     this.userKey = userKey;
   }
 
-  /** Of a walk that has ended. */
+  /** The problems found by a walk that has ended. */
   List<String> problems() {
     return problems;
   }
@@ -59,7 +59,7 @@ final class LinkedVersions {
     return VersionBytes.commitTs(version) > watermark || VersionBytes.isLiveAt(version, watermark);
   }
 
-  /** The version of the first reference, after a look at all of them; null when it is gone. */
+  /** The version of the first reference, after checking all references; null when it is gone. */
   private byte @Nullable [] replacedBy(byte[] version) {
     Link link = VersionBytes.link(version);
     byte[] first = null;

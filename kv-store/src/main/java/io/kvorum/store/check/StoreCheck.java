@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Verifies a store that nobody has open.
+ * Verifies a store that is not open.
  *
  * <pre>{@code
  * StoreCheck.Report report = StoreCheck.check(dir); // nobody has it open
@@ -27,8 +27,8 @@ public final class StoreCheck {
    * The result of a check.
    *
    * @param keys keys with at least one version
-   * @param versions versions of all keys, tombstones included, except for those in undo records
-   *     that no read can see any more
+   * @param versions versions of all keys, tombstones included, except for the versions in undo
+   *     records that no read can see any more
    * @param problems a sentence for each broken record, which names the record; empty when the store
    *     is sound; at most {@value RecordChecker#MAX_PROBLEMS}
    */
@@ -47,7 +47,8 @@ public final class StoreCheck {
    *
    * @throws io.kvorum.api.StoreLockedException if the store is open
    * @throws io.kvorum.api.InvalidArgumentException if the directory holds no store
-   * @throws io.kvorum.api.StoreCorruptException if it cannot be read at all, or a checksum differs
+   * @throws io.kvorum.api.StoreCorruptException if the store cannot be read at all, or a checksum
+   *     differs
    */
   public static Report check(Path directory) {
     ArgumentChecks.notNull(directory, "directory");
@@ -58,9 +59,10 @@ public final class StoreCheck {
 
   /**
    * As {@link #check(Path)}, for a bare database that is no store of its own, such as the one in a
-   * checkpoint. The caller sees to it that nobody else uses it.
+   * checkpoint. The caller must ensure that no other code uses the database.
    *
-   * @throws io.kvorum.api.StoreCorruptException if it cannot be read at all, or a checksum differs
+   * @throws io.kvorum.api.StoreCorruptException if the database cannot be read at all, or a
+   *     checksum differs
    */
   public static Report checkDatabase(Path directory) {
     try (StoredRecords records = StoredRecords.openDatabase(directory)) {

@@ -7,13 +7,14 @@ import java.util.List;
 
 /*
  * Implementation notes. The references are those of a deterministic skip list. A version's depth is
- * the number of versions below it on its way; reference k leads to the nearest one below whose depth
- * is a multiple of 16 to the k, for every k that has one above depth 0. So any version is reached
- * in 16 steps for each level, and most versions have one reference, of about nine bytes.
+ * the number of versions below it on its way; reference k leads to the nearest version below whose
+ * depth is a multiple of 16 to the k, for every k that has such a version above depth 0. So any
+ * version is reached in 16 steps for each level, and most versions have one reference, of about
+ * nine bytes.
  */
 
 /**
- * The way from a version to the ones that it and those before it replaced.
+ * The way from a version to the versions that it and its predecessors replaced.
  *
  * @param depth how many versions the way leads to
  * @param refs reference k leads to the nearest version below whose depth is a multiple of 16 to the
@@ -21,12 +22,14 @@ import java.util.List;
  */
 public record Link(long depth, List<UndoRef> refs) {
 
-  /** Of a version that replaced none. */
+  /** The link of a version that replaced none. */
   public static final Link NONE = new Link(0, List.of());
 
   private static final int BITS_A_LEVEL = 4;
 
-  /** The link of a version that replaces the one with this link, which stands at {@code ref}. */
+  /**
+   * The link of a version that replaces the version with this link, which stands at {@code ref}.
+   */
   public Link next(UndoRef ref) {
     int levels = levels(depth + 1);
     if (levels == 1) {
@@ -76,7 +79,7 @@ public record Link(long depth, List<UndoRef> refs) {
   }
 
   /**
-   * What {@link #encode} has made.
+   * Decodes the format of {@link #encode}.
    *
    * @throws IllegalArgumentException if the bytes are no link
    */

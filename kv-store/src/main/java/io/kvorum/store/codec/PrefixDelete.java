@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record PrefixDelete(byte[] prefix, byte @Nullable [] excludePrefix, long commitTs) {
 
-  /** Whether the key has the prefix and not the excluded one. */
+  /** Whether the key has the prefix and not the excluded prefix. */
   public boolean covers(byte[] key) {
     return startsWith(key, prefix) && (excludePrefix == null || !startsWith(key, excludePrefix));
   }

@@ -8,15 +8,15 @@ import java.util.List;
 /** The values of the store's own records, see the package's grammar. */
 public final class StoreRecords {
 
-  /** What {@link StoreKeys#format} holds in a new store. */
+  /** The value of {@link StoreKeys#format} in a new store. */
   public static final byte FORMAT_VERSION = 2;
 
-  /** What it holds in a store that version 0.1 must not open. */
+  /** The format version in a store that version 0.1 must not open. */
   public static final byte FORMAT_VERSION_WITH_LEVELS = 3;
 
   private StoreRecords() {}
 
-  /** Whether this build reads a store that says this of its format. */
+  /** Whether this build reads a store with this format record. */
   public static boolean isKnownFormat(byte[] format) {
     return format.length == 1
         && (format[0] == FORMAT_VERSION || format[0] == FORMAT_VERSION_WITH_LEVELS);
@@ -25,7 +25,7 @@ public final class StoreRecords {
   /** lastCommitTs and watermark. */
   public record Timestamps(long lastCommitTs, long minRetainedTs) {
 
-    /** Of a fresh store. */
+    /** The timestamps of a fresh store. */
     public static final Timestamps ZERO = new Timestamps(0, 0);
   }
 

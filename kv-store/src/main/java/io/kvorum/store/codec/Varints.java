@@ -26,8 +26,8 @@ final class Varints {
   }
 
   /**
-   * @throws IllegalArgumentException if the bytes end in it, it does not fit, or {@link #put} would
-   *     have made fewer bytes of it
+   * @throws IllegalArgumentException if the bytes end within the integer, the integer does not fit,
+   *     or {@link #put} would have made fewer bytes of it
    */
   static long get(ByteBuffer from) {
     long value = 0;

@@ -8,8 +8,8 @@ import java.util.Arrays;
 
 /**
  * One stored version as bytes, see the package's grammar. The same bytes stand under the newest key
- * and in an undo record: moving one does not change them. What {@link #put}, {@link #large} and
- * {@link #tombstone} make has no link yet: {@link #stored} adds it.
+ * and in an undo record: moving a version does not change them. The results of {@link #put}, {@link
+ * #large} and {@link #tombstone} have no link yet: {@link #stored} adds the link.
  */
 public final class VersionBytes {
 
@@ -88,7 +88,9 @@ public final class VersionBytes {
     return bytes;
   }
 
-  /** The same version as that of a key some of whose older versions have records of their own. */
+  /**
+   * The given version, with the flag that some older versions of its key have records of their own.
+   */
   public static byte[] withHistory(byte[] version) {
     byte[] bytes = version.clone();
     bytes[0] |= HISTORY;
@@ -136,12 +138,12 @@ public final class VersionBytes {
     return commitTs(version) > ts || (isLiveAt(version, ts) && !isLiveAt(version, until));
   }
 
-  /** Whether its bytes stand elsewhere: {@link #reference} tells what is known of them. */
+  /** Whether its bytes stand elsewhere: {@link #reference} describes them. */
   public static boolean isLarge(byte[] version) {
     return (version[0] & LARGE) != 0;
   }
 
-  /** What stands in place of a large value; the version must be a large one. */
+  /** The reference that stands in place of a large value; the version must be large. */
   public static LargeReference reference(byte[] version) {
     int at = headerLength(version);
     return new LargeReference(
@@ -152,7 +154,7 @@ public final class VersionBytes {
    * A copy of the value; empty for a tombstone.
    *
    * @param userKey of the version
-   * @throws LargeValueException if it is a large one
+   * @throws LargeValueException if the value is large
    */
   public static byte[] value(byte[] userKey, byte[] version) {
     if (isLarge(version)) {
@@ -161,12 +163,12 @@ public final class VersionBytes {
     return Arrays.copyOfRange(version, headerLength(version), version.length);
   }
 
-  /** The length of a value that is not a large one. */
+  /** The length of a value that is not large. */
   public static int valueLength(byte[] version) {
     return version.length - headerLength(version);
   }
 
-  /** Whether the bytes are what one of this class's methods made of some arguments. */
+  /** Whether the bytes are a possible result of one of this class's methods. */
   public static boolean isWellFormed(byte[] bytes) {
     if (bytes.length < HEADER || commitTs(bytes) < 0) {
       return false;

@@ -33,7 +33,7 @@ final class CallGate {
     }
   }
 
-  /** Refuses calls from now on; those that run go on. */
+  /** Refuses calls from now on; running calls go on. */
   void shut() {
     if (lock.getReadHoldCount() > 0) {
       throw new IllegalStateException("the store cannot be closed from inside one of its calls");
@@ -45,7 +45,7 @@ final class CallGate {
   void awaitQuiet() {
     lock.writeLock().lock();
     try {
-      // Every call that entered before has left; later ones are refused.
+      // Every call that entered before has left; later calls are refused.
       closed = true;
     } finally {
       lock.writeLock().unlock();

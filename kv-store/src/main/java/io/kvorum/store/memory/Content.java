@@ -20,8 +20,8 @@ import org.pcollections.TreePMap;
 
 /**
  * Everything a store holds, at one point in time. Immutable: each change returns the next content
- * or throws, so what is refused half way has changed nothing. Arguments were checked before, but
- * for those that depend on the content.
+ * or throws, so a change that is refused half way has changed nothing. Arguments were checked
+ * before, but for those that depend on the content.
  */
 record Content(
     TreePMap<byte[], History> keys,
@@ -46,7 +46,7 @@ record Content(
     }
   }
 
-  /** What a read at {@code ts} sees of the key; null when nothing. */
+  /** The version of the key that a read at {@code ts} sees; null if there is none. */
   @Nullable Version visibleAt(byte[] key, long ts) {
     checkReadable(ts);
     History history = keys.get(key);
@@ -162,7 +162,7 @@ record Content(
     return new Content(keys, records, lastCommitTs, minRetainedTs, position);
   }
 
-  /** Without what no read at or above {@code ts} can see of this key. */
+  /** This content without the versions of the key that no read at or above {@code ts} can see. */
   @SuppressWarnings("ReferenceEquality") // a history that loses nothing returns itself
   Content compact(byte[] key, long ts) {
     History history = keys.get(key);

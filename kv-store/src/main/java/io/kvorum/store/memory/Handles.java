@@ -4,7 +4,7 @@ package io.kvorum.store.memory;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What a store has handed out and is not closed yet. Thread-safe. */
+/** The open handles that a store has handed out. Thread-safe. */
 final class Handles {
 
   private final Set<Handle> open = ConcurrentHashMap.newKeySet();

@@ -45,7 +45,7 @@ final class History {
     return version != null && version.liveAt(ts) ? version : null;
   }
 
-  /** With this version added, in place of one at the same timestamp. */
+  /** This history with a version added, in place of any version at the same timestamp. */
   History plus(Version version) {
     int index = firstAtOrBelow(version.commitTs());
     boolean replaces = index < versions.length && versions[index].commitTs() == version.commitTs();
@@ -58,8 +58,8 @@ final class History {
   }
 
   /**
-   * Without what no read at or above {@code ts} can see; null when nothing is left, this same
-   * object when nothing is to be removed.
+   * This history without the versions that no read at or above {@code ts} can see; null when
+   * nothing is left, this same object when nothing is to be removed.
    */
   @Nullable History compactedTo(long ts) {
     int index = firstAtOrBelow(ts);
@@ -70,14 +70,19 @@ final class History {
     return kept == 0 ? null : new History(Arrays.copyOf(versions, kept));
   }
 
-  /** The newest, and the others that a read at or above {@code ts} can see, newest first. */
+  /**
+   * The newest version, and the other versions that a read at or above {@code ts} can see, newest
+   * first.
+   */
   List<Version> newestAndVisibleFrom(long ts) {
     int index = firstAtOrBelow(ts);
     boolean decides = index < versions.length && (index == 0 || versions[index].liveAt(ts));
     return newestFirst().subList(0, decides ? index + 1 : index);
   }
 
-  /** The watermarks from which on a version is out of sight: an older one, or a dead one. */
+  /**
+   * The watermarks from which on a version is out of sight: an older version, or a dead version.
+   */
   LongStream garbageTs() {
     LongStream.Builder due = LongStream.builder();
     for (int i = 0; i < versions.length; i++) {

@@ -42,9 +42,9 @@ public final class InMemoryMvccStore implements CheckpointableStore {
 
   /*
    * Readers take the current content and never wait. A write takes the writers' turn, computes the
-   * next content from the current one and publishes it. compact() walks all keys, a cost that the
-   * store on RocksDB does not have; each of its steps is a write of its own, so that others come
-   * between.
+   * next content from the current content and publishes it. compact() walks all keys, a cost that
+   * the store on RocksDB does not have; each of its steps is a write of its own, so that other
+   * writes come between.
    */
 
   /** Keys that one step of a compaction looks at. */
@@ -347,7 +347,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
         });
   }
 
-  /** As durable as anything is here: what was applied. */
+  /** As durable as anything is here: the applied position. */
   @Override
   public LogPosition durablePosition() {
     return appliedPosition();
@@ -398,7 +398,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
   public void close() {
     gate.shut();
     // First the batch, since writers may wait for it, and calls that run for them; then all calls;
-    // then what those have opened meanwhile.
+    // then the handles that these calls have opened meanwhile.
     handles.closeAll(true);
     gate.awaitQuiet();
     handles.closeAll(true);
@@ -479,7 +479,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
         });
   }
 
-  /** Compacts some keys from this one on; returns the key to go on with, null at the end. */
+  /** Compacts some keys from the given key on; returns the key to go on with, null at the end. */
   private byte @Nullable [] compactStep(byte[] from, long minTs) {
     Content before = content;
     List<byte[]> step = new ArrayList<>(COMPACTION_STEP_KEYS);
@@ -491,7 +491,7 @@ public final class InMemoryMvccStore implements CheckpointableStore {
     inTurn(
         now -> {
           Content next = now;
-          // A restore may have come between: then its watermark rules, and this is over.
+          // A restore may have come between: then its watermark rules, and this compaction is over.
           if (now.minRetainedTs() >= minTs) {
             for (byte[] key : step) {
               next = next.compact(key, minTs);

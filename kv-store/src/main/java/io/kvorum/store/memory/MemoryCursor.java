@@ -7,7 +7,7 @@ import io.kvorum.api.MvccCursor;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A walk over one content; it steps by looking up the key next to the one it stands on. */
+/** A walk over one content; it steps by looking up the key next to its current key. */
 final class MemoryCursor implements MvccCursor, Handles.Handle {
 
   private final Handles handles;

@@ -91,7 +91,7 @@ final class MemoryRaftBatch implements RaftBatch, Handles.Handle {
     return content.lastCommitTs();
   }
 
-  /** Nothing of its own: old and new content share what is the same. */
+  /** Nothing of its own: old and new content share their unchanged parts. */
   @Override
   public synchronized long approximateBytes() {
     checkOpen();

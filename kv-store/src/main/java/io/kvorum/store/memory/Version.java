@@ -6,8 +6,8 @@ import io.kvorum.api.LargeValueException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was written to a key at one timestamp. Only this package sees it, and nobody changes the
- * array; compared by identity.
+ * The version of a key at one timestamp. Only this package sees it, and the array never changes;
+ * compared by identity.
  *
  * @param expireAt 0 for never
  * @param large in place of the bytes of a large value; null for others
@@ -34,7 +34,10 @@ record Version(
     return !tombstone && (expireAt == 0 || expireAt > ts);
   }
 
-  /** Whether, as the newest, it is not what a read at {@code ts} found, or expired at the other. */
+  /**
+   * Whether, as the newest version, this is not the version that a read at {@code ts} found, or has
+   * expired at {@code until}.
+   */
   boolean isChangeWithin(long ts, long until) {
     return commitTs > ts || (liveAt(ts) && !liveAt(until));
   }
@@ -42,7 +45,7 @@ record Version(
   /**
    * A copy of the value.
    *
-   * @throws LargeValueException if it is a large one
+   * @throws LargeValueException if the value is large
    */
   byte[] copy(byte[] key) {
     if (large != null) {

@@ -5,8 +5,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose turn it is to write. Unlike a lock it can be given back by another thread: closing the
- * store ends a batch that its thread has left open.
+ * The writers' turn. Unlike a lock it can be given back by another thread: closing the store ends a
+ * batch that its thread has left open.
  */
 final class WriterTurn {
 

@@ -12,12 +12,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. What a write has replaced goes by one range delete. For the rest F3 says where
- * garbage is, so the work follows the garbage, not the data. Two things keep it linear for a key that
- * very many garbage records name: the keys of the last part of this run are remembered, so that the
- * second record of a key does not look again at what the first has just deleted; and the walk over the
- * garbage records goes on where it stopped, so that it never steps over its own tombstones. The memory
- * is bounded; a key that falls out of it is looked at again, which is slower and does no harm.
+ * Implementation notes. The versions that a write has replaced go by one range delete. For the rest
+ * F3 says where garbage is, so the work follows the garbage, not the data. Two things keep the work
+ * linear for a key that very many garbage records name: the keys of the last part of this run are
+ * remembered, so that the second record of a key does not look again at the versions that the first
+ * has just deleted; and the walk over the garbage records goes on where it stopped, so that it
+ * never steps over its own tombstones. The memory is bounded; a key that falls out of it is looked
+ * at again, which is slower and does no harm.
  */
 
 /** Deletes the versions that no read at or above the watermark can see. Called under the mutex. */
@@ -25,7 +26,7 @@ final class Collector {
 
   private static final int RECORDS_PER_STEP = 256;
 
-  /** A garbage record may name thousands of keys, and everybody who writes waits for a step. */
+  /** A garbage record may name thousands of keys, and every writer waits for a step. */
   private static final int KEYS_PER_STEP = 1_000;
 
   private static final int DELETES_PER_BATCH = 4_096;
@@ -46,7 +47,7 @@ final class Collector {
 
   private long rememberedAt = -1;
 
-  // Since the last compaction; any thread.
+  // The bytes deleted since the last compaction; any thread.
   private final AtomicLong deletedBytes = new AtomicLong();
   private final AtomicLong memtableBytes = new AtomicLong();
 
@@ -98,7 +99,7 @@ final class Collector {
     return deletedBytes.get() + memtableBytes.get();
   }
 
-  /** A compaction has given back so many of the collected bytes. Any thread. */
+  /** A compaction has given back this many of the collected bytes. Any thread. */
   void compacted(long bytes) {
     deletedBytes.addAndGet(memtableBytes.getAndSet(0) - bytes);
   }
@@ -143,7 +144,8 @@ final class Collector {
         db.records(StoreKeys.history(key, watermark), StoreKeys.historyEnd(key))) {
       boolean more = history.first();
       if (more && !newestDecides && decides(history.value(), linked)) {
-        // While a linked version stands below it, it hides that, dead or not.
+        // While a linked version stands below this history version, the history version hides it,
+        // dead or not.
         boolean live = VersionBytes.isLiveAt(history.value(), watermark);
         dead = live || linked != null ? null : history.key();
         more = history.next();

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Flushes the unlogged writes of one generation in nowal mode, on its own thread, when the schedule
- * says so. One writer at a time reports what it wrote.
+ * says so. One writer at a time reports its writes.
  *
  * <p>Invariants: (1) while a flush runs, at most one schedule's worth and one batch gathers beside
  * it: then the writer waits; (2) after the first flush that fails nothing is flushed any more; (3)
@@ -18,9 +18,9 @@ final class Flusher implements AutoCloseable {
 
   /*
    * Implementation notes. The counters are cleared when a flush begins, so a write that reaches the
-   * memtable before RocksDB switches it is counted for the next flush although this one takes it:
-   * they are never too low. RocksDB may flush on its own as well, when a memtable is full; nothing
-   * here needs to know, since the durable position is read from the table files.
+   * memtable before RocksDB switches it is counted for the next flush although this flush takes it:
+   * the counters are never too low. RocksDB may flush on its own as well, when a memtable is full;
+   * nothing here needs to know, since the durable position is read from the table files.
    */
 
   private static final long LONGEST_FLUSH_SECONDS = 120;
@@ -38,7 +38,8 @@ final class Flusher implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param flush makes everything durable that was written before; throws what the fail-stop keeps
+   * @param flush makes everything durable that was written before; throws the failure that the
+   *     fail-stop keeps
    */
   Flusher(String name, FlushSchedule schedule, FailStop failStop, Runnable flush) {
     this.schedule = schedule;
@@ -116,7 +117,7 @@ final class Flusher implements AutoCloseable {
     }
   }
 
-  /** False when it is over; otherwise a flush has begun. */
+  /** False when the flusher has stopped; otherwise a flush has begun. */
   private synchronized boolean awaitDue() {
     while (!closed) {
       long left = bytes == 0 ? Long.MAX_VALUE : remainingMillis();
@@ -154,9 +155,9 @@ final class Flusher implements AutoCloseable {
   }
 
   /**
-   * Ends it; a flush that runs is finished first.
+   * Ends the flusher; a flush that runs is finished first.
    *
-   * @throws StoreFailedException if it does not end: the database must stay open then
+   * @throws StoreFailedException if the flush does not end: the database must stay open then
    */
   @Override
   public void close() {

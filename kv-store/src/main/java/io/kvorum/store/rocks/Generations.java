@@ -55,7 +55,7 @@ final class Generations implements AutoCloseable {
     return new Generations(StoreDirectory.lock(directory), options, cache, durability);
   }
 
-  /** The generation in force, or an empty first one. */
+  /** The generation in force, or an empty first generation. */
   Engine openCurrent() {
     directory.deleteOthers();
     Optional<Path> current = directory.current();
@@ -169,7 +169,7 @@ final class Generations implements AutoCloseable {
     }
   }
 
-  /** Removes what was built in vain; what stays behind is removed by the next open. */
+  /** Removes a generation that was built in vain; any remains are removed by the next open. */
   private static void deleteQuietly(Path dir, Throwable cause) {
     try {
       DurableFiles.deleteTree(dir);

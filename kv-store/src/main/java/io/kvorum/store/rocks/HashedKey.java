@@ -7,7 +7,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** A key with its hash, which is computed once for all who look it up. */
+/** A key with its hash, which is computed once for all lookups. */
 final class HashedKey {
 
   private static final VarHandle LONG =
@@ -26,7 +26,7 @@ final class HashedKey {
     this.hash = hash;
   }
 
-  /** The same with an array of its own. */
+  /** This key with an array of its own. */
   HashedKey copy() {
     return new HashedKey(bytes.clone(), hash);
   }

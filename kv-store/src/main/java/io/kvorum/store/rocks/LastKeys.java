@@ -17,9 +17,9 @@ final class LastKeys {
   private long bytes;
 
   /**
-   * Adds a key, whose array must not change any more. The oldest ones may go for it.
+   * Adds a key, whose array must not change any more. The oldest keys may be evicted.
    *
-   * @return false if it is there already
+   * @return false if the key is there already
    */
   boolean add(byte[] key) {
     if (!keys.add(ByteBuffer.wrap(key))) {

@@ -7,9 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * R7: who is using the database now, and what hangs on it. Each call holds a lease while it touches
- * native memory; whoever closes or replaces the database waits for all leases first and closes what
- * was registered. Thread-safe.
+ * R7: the current users of the database, and the objects that depend on it. Each call holds a lease
+ * while it touches native memory; a thread that closes or replaces the database waits for all
+ * leases first and closes the registered objects. Thread-safe.
  */
 final class Leases {
 
@@ -22,10 +22,10 @@ final class Leases {
     this.name = name;
   }
 
-  /** Something open on the database that must be released before the database is. */
+  /** An open object that must be released before the database is. */
   interface Pinned {
 
-    /** Called at most once, while nobody holds a lease. */
+    /** Called at most once, while no lease is held. */
     void release();
   }
 
@@ -40,7 +40,7 @@ final class Leases {
 
   /**
    * Takes back a lease that was given up for a while, also when the database was closed or replaced
-   * meanwhile: the caller asks what it works on before it touches that.
+   * meanwhile: the caller checks its object before touching it.
    */
   void reenter() {
     lock.readLock().lock();
@@ -59,12 +59,12 @@ final class Leases {
     return new IllegalStateException(name + " is closed");
   }
 
-  /** Under a lease: what is to be released with the database. */
+  /** Under a lease: registers an object that is to be released with the database. */
   void register(Pinned thing) {
     pinned.add(thing);
   }
 
-  /** Releases one thing early; nothing if it was released already. */
+  /** Releases one object early; does nothing if it was released already. */
   void release(Pinned thing) {
     lock.readLock().lock();
     try {
@@ -76,7 +76,7 @@ final class Leases {
     }
   }
 
-  /** Whoever holds a lease itself would wait for itself. */
+  /** A thread that holds a lease itself would wait for itself. */
   private void refuseFromInside() {
     if (lock.getReadHoldCount() > 0) {
       throw new IllegalStateException(

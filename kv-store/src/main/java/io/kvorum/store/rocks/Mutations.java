@@ -47,7 +47,7 @@ final class Mutations {
       long until,
       ConflictCounters conflicts) {
     for (Mutation mutation : mutations) {
-      if (hasChanged(batch, mutation.key(), startTs, startTs)) { // what is written over may expire
+      if (hasChanged(batch, mutation.key(), startTs, startTs)) { // an overwritten value may expire
         return counted(ConflictKind.WRITE, mutation.key(), conflicts);
       }
     }

@@ -25,12 +25,15 @@ public final class NativeHandles {
    */
   public record Open(String what, Throwable openedAt) {}
 
-  /** How many are open: 0 when every store, cursor and snapshot was closed. */
+  /** How many native objects are open: 0 when every store, cursor and snapshot was closed. */
   public static long count() {
     return NativeHandle.count();
   }
 
-  /** All that are open now, in no order; always empty when {@link #isDetecting} is false. */
+  /**
+   * All native objects that are open now, in no order; always empty when {@link #isDetecting} is
+   * false.
+   */
   public static List<Open> list() {
     return NativeHandle.kept().stream()
         .map(handle -> new Open(handle.what(), handle.openedAt()))

@@ -6,41 +6,41 @@ import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. A map of arrays would cost the collector what it saves: every write would put
- * a young array into an old map. So there are two arrays that live as long as the cache. In the ring
- * stand the entries, one behind the other, and the oldest are written over. A version takes the place
- * of the one before it if it fits: an entry has some room to spare, since the links of two versions
- * rarely have the same length.
+ * Implementation notes. A map of arrays would cost the garbage collector as much as it saves: every
+ * write would put a young array into an old map. So there are two arrays that live as long as the
+ * cache. In the ring stand the entries, one behind the other, and the oldest are written over. A
+ * version takes the place of the previous version if it fits: an entry has some room to spare,
+ * since the links of two versions rarely have the same length.
  *
  *   entry := keyLength(2) versionLength(2) room(2) key version spare
  *
- * A position counts all bytes that were ever written to the ring, so it tells an entry that has been
- * written over from one that has not. The table holds the position, plus one, of each entry in one of
- * the slots that the hash of its key allows. Other bits of the hash stand beside it: what takes time
- * here is memory that no cache of the processor holds, and so an entry of another key is hardly ever
- * looked at.
+ * A position counts all bytes that were ever written to the ring, so it tells an entry that has
+ * been written over from an entry that has not. The table holds the position, plus one, of each
+ * entry in one of the slots that the hash of its key allows. Other bits of the hash stand beside
+ * it: the cost here is misses of the processor's cache, and this way an entry of another key is
+ * hardly ever looked at.
  *
- * Readers take no lock, so none can hold the writer up. They read beside it, and throw away what they
- * have read if it has changed anything meanwhile.
+ * Readers take no lock, so none can hold the writer up. They read beside the writer, and throw
+ * their result away if the writer has changed anything meanwhile.
  */
 
 /**
- * What the database holds under the keys that were touched last, within a fixed memory: the newest
- * versions of user keys, or state records. Used by the thread that holds the write mutex; any
- * thread may {@link #peek}.
+ * A cache of the database's records for the keys that were touched last, within a fixed memory: the
+ * newest versions of user keys, or state records. Used by the thread that holds the write mutex;
+ * any thread may {@link #peek}.
  *
- * <p>Invariant: between two writes, what it holds for a key is what the database holds. So a write
- * that changes or removes a key there tells it here, before it returns.
+ * <p>Invariant: between two writes, the cached record of a key equals the database's record. So a
+ * write that changes or removes a key in the database updates the cache before it returns.
  */
 final class NewestCache {
 
-  /** Longer ones are not held: they would displace many for the sake of one look-up. */
+  /** Longer entries are not held: they would displace many entries for the sake of one look-up. */
   static final int LONGEST_ENTRY = 4096;
 
   private static final int HEADER = 3 * Short.BYTES;
   private static final int SPARE = 16;
 
-  /** What an entry takes beside its key and version. */
+  /** The bytes that an entry takes beside its key and version. */
   static final int OVERHEAD = HEADER + SPARE;
 
   private static final int WAYS = 8; // as many as a line of the processor's cache has
@@ -66,7 +66,7 @@ final class NewestCache {
     this(bytes, 0);
   }
 
-  /** The same as if so many bytes had been written before. */
+  /** Creates a cache as if this many bytes had been written before. */
   NewestCache(long bytes, long written) {
     long ringBytes = bytes * RING_BYTES_A_SLOT / (RING_BYTES_A_SLOT + Long.BYTES);
     this.capacity = ringBytes < LONGEST_ENTRY ? 0 : (int) Math.min(ringBytes, 1 << 30);
@@ -75,8 +75,8 @@ final class NewestCache {
   }
 
   /**
-   * Takes the memory, unless it has it. To be called before the first write: who fails for want of
-   * memory then has written nothing.
+   * Takes the memory, unless the cache has it already. To be called before the first write: a
+   * writer that fails for want of memory then has written nothing.
    */
   void allocate() {
     if (ring.length < capacity) {
@@ -85,7 +85,7 @@ final class NewestCache {
     }
   }
 
-  /** Gives the memory back. Nobody may use the cache meanwhile. */
+  /** Gives the memory back. No thread may use the cache meanwhile. */
   void release() {
     ring = new byte[0];
     table = new long[0];
@@ -136,7 +136,7 @@ final class NewestCache {
     }
   }
 
-  /** What the database holds of the key is not known any more. */
+  /** The database's record of the key is not known any more. */
   void forget(HashedKey key) {
     int slot = find(key);
     if (slot >= 0) {
@@ -186,7 +186,7 @@ final class NewestCache {
         && Arrays.equals(ring, start, start + bytes.length, bytes, 0, bytes.length);
   }
 
-  /** The slot to give up, of those that the key may have: an unused one, else the oldest. */
+  /** The slot to give up, of the slots that the key may have: an unused slot, else the oldest. */
   private int oldest(HashedKey key) {
     int first = firstSlot(key);
     int oldest = first;
@@ -198,7 +198,7 @@ final class NewestCache {
     return oldest;
   }
 
-  /* Of the entry that a slot names; -1 for none. */
+  /* The position of the entry that a slot names; -1 for none. */
   private long position(int slot) {
     return (table[slot] & POSITION) - 1;
   }

@@ -14,17 +14,18 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. A reference whose due timestamp is at or below the one that is looked for
- * leads too far: what it leads to was replaced by then. So the highest level that does not is nearly
- * always the right one, and one record is read for each step.
+ * Implementation notes. A reference whose due timestamp is at or below the wanted timestamp leads
+ * too far: its target was replaced by then. So the highest level that does not lead too far is
+ * nearly always the right level, and one record is read for each step.
  *
- * An undo record may be gone when its due timestamp has passed the watermark. Nobody may read there,
- * so the way ends at it. If it is gone and the watermark has not passed it, the store is damaged.
+ * An undo record may be gone when its due timestamp has passed the watermark. No read is allowed
+ * there, so the way ends at that record. If the record is gone and the watermark has not passed it,
+ * the store is damaged.
  */
 
 /**
- * The stored versions of one key below its newest, see the package of {@link StoreKeys}. What was
- * collected is not found; whatever a read at or above the watermark needs is.
+ * The stored versions of one key below its newest, see the package of {@link StoreKeys}. Collected
+ * versions are not found; every version that a read at or above the watermark needs is found.
  */
 final class OlderVersions {
 
@@ -51,7 +52,7 @@ final class OlderVersions {
     return VersionBytes.commitTs(own) >= VersionBytes.commitTs(linked) ? own : linked;
   }
 
-  /** As {@link #at}, among those that links lead to. */
+  /** As {@link #at}, among the versions that links lead to. */
   byte @Nullable [] linkedAt(long ts) {
     return replacedBy(lowestLinkedAbove(ts));
   }
@@ -78,7 +79,7 @@ final class OlderVersions {
     }
   }
 
-  /** The version that the given one of this key replaced; null when there is none any more. */
+  /** The version that the given version of this key replaced; null when there is none any more. */
   byte @Nullable [] replacedBy(byte[] version) {
     Link link = VersionBytes.link(version);
     return link.depth() == 0 ? null : read(link.refs().get(0), VersionBytes.commitTs(version));
@@ -95,7 +96,8 @@ final class OlderVersions {
       if (target != null && VersionBytes.commitTs(target) > ts) {
         Link next = VersionBytes.link(target);
         int highest = next.refs().size() - 1;
-        // Where a way was begun anew, what is below has more levels, which nobody has tried.
+        // Where a way was begun anew, the versions below have more levels, which were not tried
+        // yet.
         level = next.depth() < link.depth() ? Math.min(level, highest) : highest;
         above = target;
         link = next;
@@ -106,7 +108,7 @@ final class OlderVersions {
     return above;
   }
 
-  /** What a version at {@code ts} refers to; null when it is gone. */
+  /** The version that a version at {@code ts} refers to; null when it is gone. */
   private byte @Nullable [] read(UndoRef ref, long ts) {
     byte[] record = records.get(StoreKeys.undo(ref.dueTs(), ref.sequence()));
     if (record == null) {

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * The state records that a batch writes, over those that are stored. Used by the thread that holds
  * the write mutex.
  *
- * <p>Invariant: what a deleted range has hidden in {@link #written} is gone from there, so whatever
- * stands there was written later and wins.
+ * <p>Invariant: a record that a deleted range has hidden is removed from {@link #written}, so every
+ * record there was written later and wins.
  */
 final class PendingRecords {
 
@@ -169,7 +169,7 @@ final class PendingRecords {
     }
   }
 
-  /** To be called once the database holds what {@link #writeTo} has added. */
+  /** To be called once the database holds the records that {@link #writeTo} has added. */
   void wasWritten() {
     if (!deleted.isEmpty()) {
       cache.forgetAll();

@@ -30,7 +30,7 @@ final class RestoredGeneration {
   private final NavigableMap<Long, List<byte[]>> garbage = new TreeMap<>();
   private int records;
 
-  /** Of the key under way, until an older version of it has come. */
+  /** The newest version of the key under way, until an older version of it has come. */
   private byte @Nullable [] newest;
 
   private RestoredGeneration(Database db) {

@@ -15,13 +15,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. RocksDB may never end on, or read past, a log whose tail an interrupted write
- * left, and a check must not cut the log. So RocksDB is given a directory of its own, with links to the
- * files that it only reads, and copies of the logs up to the last whole record: what an open of the
- * store would keep.
+ * Implementation notes. RocksDB may never end on, or read past, a log whose tail an interrupted
+ * write left, and a check must not cut the log. So RocksDB is given a directory of its own, with
+ * links to the files that it only reads, and copies of the logs up to the last whole record: the
+ * part that an open of the store would keep.
  */
 
-/** A stand-in for a database that nobody has open: whoever opens it cannot change the original. */
+/** A stand-in for a database that is not open: opening the stand-in cannot change the original. */
 final class ShadowDatabase implements AutoCloseable {
 
   private static final int BUFFER_BYTES = 1 << 16;
@@ -35,7 +35,7 @@ final class ShadowDatabase implements AutoCloseable {
   }
 
   /**
-   * Makes it, in the directory for temporary files.
+   * Makes the stand-in, in the directory for temporary files.
    *
    * @throws io.kvorum.api.StoreCorruptException if a log is damaged, naming it and where
    */
@@ -89,7 +89,7 @@ final class ShadowDatabase implements AutoCloseable {
     return path;
   }
 
-  /** A sentence about the stand-in, turned into one about the original. */
+  /** A sentence about the stand-in, turned into a sentence about the original. */
   String named(String message) {
     return message.replace(path.toString(), original.toString());
   }

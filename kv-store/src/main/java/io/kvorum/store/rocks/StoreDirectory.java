@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The directory of a store: its lock, its generations, and which one is in force. The layout and
- * the rule R6 stand in the package's specification.
+ * The directory of a store: its lock, its generations, and which generation is in force. The layout
+ * and the rule R6 stand in the package's specification.
  *
  * @hidden
  */
@@ -30,7 +30,7 @@ public final class StoreDirectory implements AutoCloseable {
   private static final String GENERATION_PATTERN = "gen-[0-9]{6,}";
 
   /**
-   * Earlier versions wrote the number in the digits of the locale, and each of them as a question
+   * Earlier versions wrote the number in the digits of the locale, and each digit as a question
    * mark into CURRENT, which is ASCII.
    */
   private static final String LOCAL_GENERATION_PATTERN = "gen-[\\p{Nd}&&[^0-9]]{6,}";
@@ -81,7 +81,7 @@ public final class StoreDirectory implements AutoCloseable {
   /**
    * The generation in force; empty in a fresh directory.
    *
-   * @throws InvalidArgumentException if what is there was never a store
+   * @throws InvalidArgumentException if the directory's content was never a store
    */
   Optional<Path> current() {
     Path pointer = directory.resolve(CURRENT);
@@ -137,7 +137,7 @@ public final class StoreDirectory implements AutoCloseable {
     }
   }
 
-  /** Makes everything ready for {@link #switchTo}, durably; what fails here has changed nothing. */
+  /** Makes everything ready for {@link #switchTo}, durably; a failure here has changed nothing. */
   void prepareSwitchTo(Path generation) {
     try {
       DurableFiles.sync(generation);
@@ -197,7 +197,7 @@ public final class StoreDirectory implements AutoCloseable {
     }
   }
 
-  /** Puts empty write-ahead logs into a copy of a database, in place of those it has. */
+  /** Puts empty write-ahead logs into a copy of a database, in place of its logs. */
   static void emptyLogs(Path database) throws IOException {
     List<Path> logs;
     try (Stream<Path> files = Files.list(database)) {

@@ -61,8 +61,8 @@ public final class StoreFiles {
    * thread at a time.
    *
    * @param sliceBytes about how many bytes of files a slice has
-   * @param afterSlice lets go of other links to the replaced files; false ends the compaction
-   * @return false if it has ended early
+   * @param afterSlice releases other links to the replaced files; false ends the compaction
+   * @return false if the compaction has ended early
    */
   public boolean compact(long sliceBytes, BooleanSupplier afterSlice) {
     Collector collector = live.get().collector();
@@ -111,7 +111,7 @@ public final class StoreFiles {
   /**
    * Reads a table file and finds any changed bit in it. Damage does not stop the store.
    *
-   * @return what is wrong; empty if the file is sound, or not in use any more
+   * @return a description of the damage; empty if the file is sound, or not in use any more
    * @throws io.kvorum.api.StoreFailedException if the file cannot be opened now
    */
   public Optional<String> damage(Path table) {

@@ -24,8 +24,9 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * The raw records of a store that nobody has open, for a checker. It changes no byte of the store
- * and repairs nothing: it sees what an open would find, before that does anything. One thread.
+ * The raw records of a store that is not open, for a checker. This class changes no byte of the
+ * store and repairs nothing: it sees the state that an open would find, before any recovery. One
+ * thread.
  *
  * @hidden
  */
@@ -98,8 +99,8 @@ public final class StoredRecords implements AutoCloseable {
   }
 
   /**
-   * Opens the records of a bare database, such as a checkpoint; the caller sees to it that nobody
-   * else uses it.
+   * Opens the records of a bare database, such as a checkpoint; the caller must ensure that no
+   * other code uses the database.
    *
    * @throws StoreCorruptException if its files cannot be opened
    */
@@ -128,7 +129,7 @@ public final class StoredRecords implements AutoCloseable {
     return named;
   }
 
-  /** Takes one record; the arrays are the taker's. */
+  /** Takes one record; the arrays belong to the visitor. */
   public interface Visitor {
     void visit(byte[] key, byte[] value);
   }

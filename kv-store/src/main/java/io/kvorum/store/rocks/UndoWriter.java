@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Puts the versions that one write replaces into undo records: many into each, since a record costs
- * more than its bytes, but no more than a read of one of them likes to copy.
+ * Puts the versions that one write replaces into undo records: many into each record, since a
+ * record costs more than its bytes, but no more than a read of one version can cheaply copy.
  */
 final class UndoWriter {
 
@@ -24,9 +24,9 @@ final class UndoWriter {
   private int bytes;
 
   /**
-   * @param dueTs no version of the write that replaces one is above it
-   * @param sequence the database's: the write has more records than this makes, so the next one
-   *     begins above them
+   * @param dueTs no version of the write that replaces another is above this timestamp
+   * @param sequence the database's: the write has more records than this writer makes, so the next
+   *     write begins above them
    */
   UndoWriter(BatchRecords batch, long dueTs, long sequence) {
     this.batch = batch;

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * The user's stream, written to while the writer holds nothing of the store: one that stalls holds
- * up neither a close nor a restore.
+ * The user's stream, written to while the writer holds nothing of the store: a stream that stalls
+ * holds up neither a close nor a restore.
  */
 final class UnleasedOutput extends OutputStream {
 
@@ -16,7 +16,8 @@ final class UnleasedOutput extends OutputStream {
 
   /**
    * @param giveUp run before each write
-   * @param takeBack run after each write, also one that failed; throws if the writer may not go on
+   * @param takeBack run after each write, also after a failed write; throws if the writer may not
+   *     go on
    */
   UnleasedOutput(OutputStream out, Runnable giveUp, Runnable takeBack) {
     this.out = out;

@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * R5: one write at a time. A waiter gives up when the store closes, so that a raft batch that
- * nobody ends cannot hold others for ever.
+ * R5: one write at a time. A waiter gives up when the store closes, so that a raft batch that is
+ * never ended cannot hold others for ever.
  */
 final class WriteMutex {
 

@@ -30,7 +30,7 @@ final class ChunkReader {
     this.in = in;
   }
 
-  /** Reads and checks what stands before the first chunk. */
+  /** Reads and checks the preamble before the first chunk. */
   SnapshotHeader preamble() {
     if (fill(0, 1) == 0) {
       throw new SnapshotFormatException("the snapshot stream is empty");

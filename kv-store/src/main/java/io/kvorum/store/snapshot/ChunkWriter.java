@@ -60,7 +60,7 @@ final class ChunkWriter {
     }
   }
 
-  /** Writes what is left, the end mark and the digest. */
+  /** Writes the remaining bytes, the end mark and the digest. */
   void end(long count) {
     if (chunk.position() > 4) {
       emitChunk();

@@ -5,7 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.LogPosition;
 
 /**
- * What a snapshot stream says about its store, besides the versions.
+ * The facts of a snapshot stream about its store, besides the versions.
  *
  * @param applied position of the last log entry the store had applied
  * @param lastCommitTs highest commit timestamp ever written, 0 or more

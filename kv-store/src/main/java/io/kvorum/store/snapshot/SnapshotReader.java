@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * then the records must go to a place from where they can be thrown away. After an exception the
  * reader is of no use.
  *
- * <p>Reads {@code in} in pieces of up to 64 KiB and to its end, and does not close it. When it
- * fails, an {@link java.io.UncheckedIOException} is thrown.
+ * <p>Reads {@code in} in pieces of up to 64 KiB and to its end, and does not close it. When {@code
+ * in} fails, an {@link java.io.UncheckedIOException} is thrown.
  */
 public final class SnapshotReader {
 

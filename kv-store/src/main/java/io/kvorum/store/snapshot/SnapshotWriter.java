@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * without {@link #finish} is refused by every reader. One thread.
  *
  * <p>The stream goes to {@code out} in pieces of up to 64 KiB, so {@code out} needs no buffer; it
- * is neither flushed nor closed here. When it fails, an {@link java.io.UncheckedIOException} is
- * thrown, and what was written is of no use.
+ * is neither flushed nor closed here. When {@code out} fails, an {@link
+ * java.io.UncheckedIOException} is thrown, and the written bytes are of no use.
  */
 public final class SnapshotWriter {
 
@@ -33,7 +33,8 @@ public final class SnapshotWriter {
    * Adds the next record: first versions, key ascending, then commit timestamp descending; then
    * state records, key ascending. Its arrays must not change before the next call.
    *
-   * @throws InvalidArgumentException if it breaks an invariant of the format; nothing was written
+   * @throws InvalidArgumentException if the record breaks an invariant of the format; nothing was
+   *     written
    */
   public void add(StreamRecord record) {
     refuseWhenFinished();

@@ -11,7 +11,9 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** The numbers of the grammar in the package description, and what writer and reader share. */
+/**
+ * The numbers of the grammar in the package description, and the code that writer and reader share.
+ */
 final class StreamFormat {
 
   static final int VERSION = 1;
@@ -57,7 +59,10 @@ final class StreamFormat {
     }
   }
 
-  /** What is wrong with the record by itself, behind this one, or in this stream; null: nothing. */
+  /**
+   * The fault of the record by itself, after the previous record, or in this stream; null if there
+   * is none.
+   */
   static @Nullable String fault(
       SnapshotHeader header, @Nullable StreamRecord before, StreamRecord record) {
     if (record instanceof StateRecord state) {
@@ -112,7 +117,7 @@ final class StreamFormat {
     return null;
   }
 
-  /** The same, as an exception for the one who wrote the record. */
+  /** Throws the fault of a record as an exception for the writer's caller. */
   static void check(SnapshotHeader header, @Nullable StreamRecord before, StreamRecord record) {
     String fault = fault(header, before, record);
     if (fault != null) {

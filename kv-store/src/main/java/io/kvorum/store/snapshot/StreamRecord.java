@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.snapshot;
 
-/** What a snapshot stream is made of. */
+/** A record of a snapshot stream. */
 public sealed interface StreamRecord permits VersionRecord, StateRecord {}

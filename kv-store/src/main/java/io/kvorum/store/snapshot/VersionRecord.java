@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tombstone whether it says "deleted"; then {@code expireAt} is 0 and the value is empty
  * @param expireAt the timestamp from which it is invisible; 0 for never
- * @param large what stands in place of a large value, and then the value is empty; null for others
+ * @param large the reference in place of a large value, and then the value is empty; null for
+ *     others
  */
 public record VersionRecord(
     byte[] key,

@@ -2,7 +2,7 @@
 /**
  * The snapshot stream: the whole content of a store, in one order, so that two stores with the same
  * content write the same bytes. Of the versions of a key the newest is in it, and the others that a
- * read at or above the watermark can see: what only a collector still holds is not. This text is
+ * read at or above the watermark can see: versions that only await collection are not. This text is
  * the specification of its format, version 1.
  *
  * <pre>
@@ -15,8 +15,8 @@
  * </pre>
  *
  * The bytes of all chunks, joined, are the records. Chunks are cut without regard to records: every
- * one but the last is full. {@code count} is the number of records, and {@code sha256} covers every
- * byte of the stream before it. Nothing follows it.
+ * chunk but the last is full. {@code count} is the number of records, and {@code sha256} covers
+ * every byte of the stream before it. Nothing follows it.
  *
  * <pre>
  * records  := version* state*

@@ -9,24 +9,26 @@ import org.rocksdb.Priority;
 import org.rocksdb.RocksDB;
 
 /*
- * Implementation notes. All databases of a process, also those that the application opens itself, flush
- * and merge on the same threads of RocksDB's, and each open only sees to it that there are as many as
- * that one database uses. So the slow merge of one kept all others from merging, and then from flushing,
- * since RocksDB holds a flush back while unmerged files pile up. A database uses one thread of each kind
- * here, up to a limit; threads in excess are idle.
+ * Implementation notes. All databases of a process, also those that the application opens itself,
+ * flush and merge on the same threads of RocksDB's, and each open only ensures that there are as
+ * many threads as that one database uses. So the slow merge of one database kept all others from
+ * merging, and then from flushing, since RocksDB holds a flush back while unmerged files pile up. A
+ * database uses one thread of each kind here, up to a limit; threads in excess are idle.
  *
- * A JVM that ends joins these threads, so it would wait for the end of a merge, which may take minutes.
- * RocksDB takes up an aborted merge at the next open. The shutdown hook that aborts them goes with the
- * last database: the JVM holds a hook, and so the class loader of an application that was undeployed.
+ * A JVM that ends joins these threads, so it would wait for the end of a merge, which may take
+ * minutes. RocksDB takes up an aborted merge at the next open. The shutdown hook that aborts them
+ * goes with the last database: the JVM holds a hook, and so the class loader of an application that
+ * was undeployed.
  */
 
-/** The threads on which the open databases flush and merge, and what becomes of merges at exit. */
+/** The threads on which the open databases flush and merge, and the handling of merges at exit. */
 final class BackgroundWork {
 
-  /** Of each kind, for databases of the application's own. */
+  /** Threads of each kind, for databases of the application's own. */
   private static final int THREADS_FOR_OTHERS = 8;
 
-  /* So many merge at the same time at most; the groups of a node are many, and mostly idle. */
+  /* At most this many databases merge at the same time; the groups of a node are many, and mostly
+   * idle. */
   private static final int MOST_AT_ONCE = 16;
 
   // Guarded by the class.

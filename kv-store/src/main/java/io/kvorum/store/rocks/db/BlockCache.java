@@ -29,7 +29,7 @@ public final class BlockCache implements AutoCloseable {
         memory.blockCache(), memory.shardBits(), false, StoreMemory.INDEX_POOL_RATIO);
   }
 
-  /** As large as that of one store with these options. */
+  /** A cache as large as that of one store with these options. */
   public static BlockCache of(StoreOptions options) {
     RocksLibrary.load();
     StoreMemory memory = StoreMemory.of(options);

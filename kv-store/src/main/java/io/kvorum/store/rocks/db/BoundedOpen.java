@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * Implementation notes. Recovery of RocksDB spins for ever on some damaged logs, and there is no way to
- * stop it from outside. It cannot be told from a slow volume by the clock: opening thousands of table
- * files there may take many minutes. It can by the processor time of its thread, which a wait for a
- * disk does not use; other threads open the table files.
+ * Implementation notes. Recovery of RocksDB spins for ever on some damaged logs, and there is no
+ * way to stop it from outside. Such a recovery cannot be told from a slow volume by the clock:
+ * opening thousands of table files there may take many minutes. It can be told by the processor
+ * time of its thread, which a wait for a disk does not use; other threads open the table files.
  */
 
 /**
@@ -30,7 +30,7 @@ public final class BoundedOpen {
 
   private static final Logger LOG = LoggerFactory.getLogger(BoundedOpen.class);
 
-  /** Of processor time. */
+  /** The bound, in processor time. */
   static final Duration BOUND = Duration.ofMinutes(2);
 
   private static final long FIRST_NOTE_SECONDS = 30;
@@ -40,7 +40,7 @@ public final class BoundedOpen {
   /**
    * Opens something native.
    *
-   * @param <T> what is closed when nobody waits for it any more
+   * @param <T> the result, which is closed when no caller waits for it any more
    */
   public interface Opener<T extends AutoCloseable> {
     T open() throws RocksDBException;
@@ -49,7 +49,7 @@ public final class BoundedOpen {
   /**
    * Runs the opener. An interrupt does not shorten the wait; the caller sees the flag afterwards.
    *
-   * @throws StoreCorruptException if it has used the bound of processor time
+   * @throws StoreCorruptException if the opener has used the bound of processor time
    */
   public static <T extends AutoCloseable> T open(Path dir, Opener<T> opener)
       throws RocksDBException {
@@ -104,7 +104,7 @@ public final class BoundedOpen {
     try {
       T result = opener.open();
       if (!opened.complete(result)) {
-        result.close(); // too late: nobody waits for it
+        result.close(); // too late: no caller waits for it
       }
     } catch (Throwable t) {
       opened.completeExceptionally(t);

@@ -35,7 +35,7 @@ import org.rocksdb.WriteOptions;
 
 /**
  * One open RocksDB database and every native object that belongs to it. Not closed while anything
- * made from it is open: its owner sees to that.
+ * made from it is open: its owner ensures that.
  */
 public final class Database implements RecordReader, AutoCloseable {
 
@@ -86,8 +86,8 @@ public final class Database implements RecordReader, AutoCloseable {
   /**
    * Opens the database in {@code dir}, making it if {@code create}.
    *
-   * @param cache shared with other databases; null for one of its own
-   * @throws RocksDBException as RocksDB said it
+   * @param cache shared with other databases; null for a cache of its own
+   * @throws RocksDBException as RocksDB has thrown it
    */
   public static Database open(
       Path dir,
@@ -139,7 +139,7 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /**
    * As {@link #get(byte[])}, but once there was a write without a log record: from table files
-   * only, so what it returns would still be here after a power loss.
+   * only, so the result would still be here after a power loss.
    */
   public byte @Nullable [] getFlushed(byte[] key) {
     try {
@@ -191,7 +191,7 @@ public final class Database implements RecordReader, AutoCloseable {
     write(raft, batch);
   }
 
-  /** For what a crash may lose because it is done again: never waits for the disk. */
+  /** For writes that a crash may lose, because they are repeated: never waits for the disk. */
   public void writeRepeatable(WriteBatch batch) {
     write(repeatable, batch);
   }
@@ -293,7 +293,7 @@ public final class Database implements RecordReader, AutoCloseable {
     return db.getLiveFilesMetaData();
   }
 
-  /** The same, to be verified. */
+  /** The table files in use, to be verified. */
   public List<TableFile> tableFiles() {
     return tables().stream().map(table -> TableFile.of(Path.of(table.path()), table)).toList();
   }
@@ -319,9 +319,9 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /**
    * A flush or compaction of RocksDB's own that failed is met by the next write as a rule; after a
-   * full disk it goes on, and after some kinds it only stops compacting. Its event listener does
-   * not help: RocksJava knows the reasons 0 to 3, and throws in a thread of RocksDB's for a flush
-   * in nowal mode, which is 5.
+   * full disk the database goes on, and after some kinds it only stops compacting. Its event
+   * listener does not help: RocksJava knows the reasons 0 to 3, and throws in a thread of RocksDB's
+   * for a flush in nowal mode, which is 5.
    */
   private void checkBackground() throws RocksDBException {
     long errors = db.getLongProperty("rocksdb.background-errors");
@@ -341,8 +341,8 @@ public final class Database implements RecordReader, AutoCloseable {
   }
 
   /**
-   * Returns what to throw after an error with a copy. The store goes on if the error is about a
-   * file of the copy, unless that is a link to a damaged table file of the store's own.
+   * Returns the exception to throw after an error with a copy. The store goes on if the error is
+   * about a file of the copy, unless that is a link to a damaged table file of the store's own.
    */
   public StoreFailedException copyFailed(String action, Path copy, RocksDBException e) {
     String message = String.valueOf(e.getMessage());
@@ -374,7 +374,7 @@ public final class Database implements RecordReader, AutoCloseable {
   }
 
   /**
-   * A number that RocksDB tells about itself, by its name. Touches no file.
+   * A number that RocksDB reports about itself, by its name. Touches no file.
    *
    * @throws InvalidArgumentException if RocksDB has no number of that name
    */
@@ -394,7 +394,7 @@ public final class Database implements RecordReader, AutoCloseable {
     return db.getLatestSequenceNumber();
   }
 
-  /** To be called before a close waits for those who use the database. */
+  /** To be called before a close waits for the users of the database. */
   public void closing() {
     synchronized (this) {
       closing = true;
@@ -414,7 +414,7 @@ public final class Database implements RecordReader, AutoCloseable {
     handle.closed();
   }
 
-  /** The value of one record in a database that nobody has open; null when it is absent. */
+  /** The value of one record in a database that is not open; null when it is absent. */
   public static byte @Nullable [] getFrom(Path dir, byte[] key) throws RocksDBException {
     try (Options options = DatabaseOptions.readOnly();
         RocksDB db = RocksDB.openReadOnly(options, NativePath.of(dir))) {

@@ -96,7 +96,7 @@ public final class DatabaseOptions implements AutoCloseable {
     return of(options, null);
   }
 
-  /** The same with a cache that others use, too; null for one of its own. */
+  /** For a store with a cache that others use, too; null for a cache of its own. */
   static DatabaseOptions of(StoreOptions options, @Nullable BlockCache shared) {
     RocksLibrary.load();
     NativeStack natives = new NativeStack();
@@ -113,17 +113,17 @@ public final class DatabaseOptions implements AutoCloseable {
     return memory;
   }
 
-  /** Owned by this. */
+  /** The database options, which this object owns. */
   public DBOptions database() {
     return database;
   }
 
-  /** Owned by this. */
+  /** The column family options, which this object owns. */
   public ColumnFamilyOptions family() {
     return family;
   }
 
-  /** For a look at a database that nobody has open; the caller closes it. */
+  /** Options for reading a database that is not open; the caller closes them. */
   public static Options readOnly() {
     try (DBOptions recovery = recovery();
         ColumnFamilyOptions family = new ColumnFamilyOptions()) {
@@ -133,7 +133,7 @@ public final class DatabaseOptions implements AutoCloseable {
 
   /*
    * The records of a write come in the order of their keys. With this option, a memtable looks for
-   * the place of each from where the last one of its space went, and not from the top.
+   * the place of each record from where the last record of its space went, and not from the top.
    */
   private static ColumnFamilyOptions insertion() {
     Properties byName = new Properties();
@@ -157,7 +157,7 @@ public final class DatabaseOptions implements AutoCloseable {
     if (options == null) {
       throw new IllegalStateException("this RocksDB does not know one of " + byName.keySet());
     }
-    // R4. RocksDB would try again what failed in the background, and forget the failure.
+    // R4. RocksDB would retry failed background work, and forget the failure.
     options.setMaxBgErrorResumeCount(0);
     return options.setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery);
   }

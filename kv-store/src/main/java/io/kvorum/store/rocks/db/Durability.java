@@ -4,7 +4,7 @@ package io.kvorum.store.rocks.db;
 import io.kvorum.api.SyncMode;
 
 /**
- * What a write of each family waits for. {@code directIsSynced} is true in every store a user can
+ * The durability of each write family. {@code directIsSynced} is true in every store a user can
  * open; the crash tests clear it in their control, which must then lose an acknowledged write.
  */
 public record Durability(SyncMode fsmSyncMode, boolean directIsSynced) {

@@ -29,7 +29,7 @@ public final class FailStop {
     this.directory = directory;
   }
 
-  /** Has this listener told of the first failure, once; of several the last one counts. */
+  /** Has this listener told of the first failure, once; of several listeners the last counts. */
   public void onFailure(Consumer<StoreFailedException> newListener) {
     listener.set(newListener);
     tell();
@@ -73,7 +73,7 @@ public final class FailStop {
     return fail(new StoreCorruptException(what + ", in " + directory + DAMAGED, null));
   }
 
-  /** As {@link #fail(String, RocksDBException)} for what RocksDB did not notice. */
+  /** As {@link #fail(String, RocksDBException)} for a failure that RocksDB did not notice. */
   public StoreFailedException fail(StoreFailedException failure) {
     if (first.compareAndSet(null, failure)) {
       tell();

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NativeHandle {
 
-  /** The system property that has them kept. */
+  /** The system property that has the handles kept. */
   public static final String LEAK_DETECTION_PROPERTY = "kvorum.leak.detection";
 
-  /** Whether they are kept. */
+  /** Whether the handles are kept. */
   public static final boolean DETECTING = Boolean.getBoolean(LEAK_DETECTION_PROPERTY);
 
   private static final AtomicLong COUNT = new AtomicLong();
@@ -32,7 +32,7 @@ public final class NativeHandle {
     this.openedAt = DETECTING ? new Throwable(what + " opened here") : null;
   }
 
-  /** Called by the owner of what it has just opened; the owner closes the handle with it. */
+  /** Called by the owner of a newly opened object; the owner closes the handle with that object. */
   public static NativeHandle opened(String what) {
     COUNT.incrementAndGet();
     NativeHandle handle = new NativeHandle(what);
@@ -42,12 +42,12 @@ public final class NativeHandle {
     return handle;
   }
 
-  /** How many are open. */
+  /** How many handles are open. */
   public static long count() {
     return COUNT.get();
   }
 
-  /** Those that are open, if they are kept. */
+  /** The open handles, if handles are kept. */
   public static List<NativeHandle> kept() {
     return List.copyOf(KEPT);
   }
@@ -57,7 +57,7 @@ public final class NativeHandle {
     return what;
   }
 
-  /** Carries the stack that opened it, if they are kept. */
+  /** Carries the stack that opened the object, if handles are kept. */
   public Throwable openedAt() {
     return openedAt == null ? new Throwable(what) : openedAt;
   }

@@ -13,7 +13,7 @@ import org.rocksdb.Snapshot;
  * A RocksDB iterator over the records {@code from <= key < to}, with the native objects it must
  * outlive. Each move says whether it stands on a record, and throws if a block could not be read.
  * Nothing works once the store has failed: an iterator that met a damaged block stands nowhere,
- * just as one that has passed its last record.
+ * just as an iterator that has passed its last record.
  */
 public final class RecordIterator implements AutoCloseable {
 

@@ -12,6 +12,6 @@ public interface RecordReader {
   /** The records {@code from <= key < to}. */
   RecordIterator records(byte[] from, byte[] to);
 
-  /** Stops the store because its records contradict each other; returns what to throw. */
+  /** Stops the store because its records contradict each other; returns the exception to throw. */
   StoreFailedException damaged(String what);
 }

@@ -18,12 +18,12 @@ import org.rocksdb.util.Environment;
 /*
  * Implementation notes. The library lies in RocksDB's jar, and a system loads libraries from files
  * only. RocksJava by itself leaves 17 MB behind in each process that is killed, and when the file
- * cannot be loaded every later call waits for a load that nobody does. So the copy is made here, in a
- * directory of its own that only this user can write, and deleted as soon as it is loaded: the system
- * keeps the content of a deleted file as long as it is in use. One copy for all processes would save
- * its writing, but a second class loader may not load the same file, and a file that is found where
- * others write must be compared whole before it can be trusted. Windows deletes no loaded library, so
- * there a later process deletes the copy.
+ * cannot be loaded every later call waits for a load that never happens. So the copy is made here,
+ * in a directory of its own that only this user can write, and deleted as soon as it is loaded: the
+ * system keeps the content of a deleted file as long as it is in use. One copy for all processes
+ * would save its writing, but a second class loader may not load the same file, and a file that is
+ * found where others write must be compared whole before it can be trusted. Windows deletes no
+ * loaded library, so there a later process deletes the copy.
  */
 
 /** The native library of RocksDB, which must be loaded before anything else of RocksDB is used. */
@@ -46,10 +46,10 @@ public final class RocksLibrary {
   private RocksLibrary() {}
 
   /**
-   * Loads the library if that has not happened yet. One in a folder of {@code java.library.path}
-   * comes first, and then nothing is written.
+   * Loads the library if that has not happened yet. A library in a folder of {@code
+   * java.library.path} comes first, and then nothing is written.
    *
-   * @throws StoreFailedException if it cannot be loaded; it may be tried again
+   * @throws StoreFailedException if the library cannot be loaded; the call may be tried again
    */
   public static synchronized void load() {
     if (RocksDB.rocksdbVersion() != null) {
@@ -91,7 +91,9 @@ public final class RocksLibrary {
     }
   }
 
-  /** Deletes the copies of processes that have ended. The system keeps those that are loaded. */
+  /**
+   * Deletes the copies of processes that have ended. The system keeps the copies that are loaded.
+   */
   private static void deleteEarlierCopies(Path folder) {
     long before = System.currentTimeMillis() - LONGEST_LOAD_MILLIS;
     File[] copies = folder.toFile().listFiles((parent, name) -> name.startsWith(COPY_PREFIX));

@@ -12,27 +12,27 @@ import java.util.concurrent.atomic.AtomicLong;
  * Implementation notes.
  *
  * One WriteBufferManager of RocksDB for all databases does not do this. It flushes only the
- * database that is being written. Idle ones would keep their memtables for ever, and a busy one
- * would be left with a flush for each write.
+ * database that is being written. Idle databases would keep their memtables for ever, and a busy
+ * database would be left with a flush for each write.
  *
  * A flush at any moment is safe in every sync mode: it leaves a prefix of the writes.
  */
 /**
- * One budget for the memtables of several databases. Each may fill half of it, as if it was alone.
- * When they fill half of it together, a background thread flushes the largest. When they fill all
- * of it, a writer with more than its share flushes its own first. No writer waits for another
- * database. Thread-safe.
+ * One budget for the memtables of several databases. Each database may fill half of the budget, as
+ * if it was alone. When they fill half of it together, a background thread flushes the largest.
+ * When they fill all of it, a writer with more than its share flushes its own memtable first. No
+ * writer waits for another database. Thread-safe.
  */
 final class SharedMemtables {
 
-  /** A database is asked for its size after so many bytes. */
+  /** A database is asked for its size after this many bytes. */
   static final long STEP_BYTES = 128 * 1024;
 
   /** The memtable that a database writes to. A method that throws has stopped its store. */
   interface Memtable {
     long bytes();
 
-    /** Returns when it is on disk. */
+    /** Returns when the memtable is on disk. */
     void flush();
   }
 

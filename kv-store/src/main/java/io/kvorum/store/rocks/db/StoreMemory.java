@@ -16,12 +16,13 @@ import io.kvorum.store.MemoryBudget;
  *
  * <p>The newest versions are on the heap, beside 64 KiB of state records; all else is outside of
  * it. The block cache has blocks and memtables as its capacity, and the memtables are charged to
- * it: what they do not use serves reads, what they use evicts blocks. A third memtable is never
- * begun; writes wait for the flush instead. A memtable takes one batch past its size.
+ * it: the memory that they do not use serves reads, and the memory that they use evicts blocks. A
+ * third memtable is never begun; writes wait for the flush instead. A memtable takes one batch past
+ * its size.
  *
- * <p>Half of the cache is a pool for index and filter blocks, so that a scan cannot evict what
- * every get needs. The capacity is not strict: at a strict one, a read that finds the cache full of
- * pinned blocks fails, and a failed read stops the store.
+ * <p>Half of the cache is a pool for index and filter blocks, so that a scan cannot evict the
+ * blocks that every get needs. The capacity is not strict: at a strict capacity, a read that finds
+ * the cache full of pinned blocks fails, and a failed read stops the store.
  *
  * <p>RocksDB charges memtables to the cache in pieces of 256 KiB, each to the shard that its key
  * hashes to. A shard of RocksDB's choice is as small as 512 KiB: three pieces pass its capacity,
@@ -39,7 +40,7 @@ public record StoreMemory(long blocks, long memtables, long newest) {
   private static final long LEAN_NEWEST = 704L << 10;
 
   /**
-   * Divides what the options grant.
+   * Divides the budget that the options grant.
    *
    * @throws io.kvorum.api.InvalidArgumentException if the budget is too small for the longest value
    */
@@ -55,7 +56,7 @@ public record StoreMemory(long blocks, long memtables, long newest) {
     return new StoreMemory(budget - memtables - newest, memtables, newest);
   }
 
-  /** The same for one store of many: the newest versions are not shared, so each keeps few. */
+  /** This split for one store of many: the newest versions are not shared, so each keeps few. */
   StoreMemory lean() {
     return new StoreMemory(blocks, memtables, Math.min(newest, LEAN_NEWEST));
   }

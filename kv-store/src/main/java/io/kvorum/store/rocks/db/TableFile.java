@@ -36,7 +36,7 @@ import org.rocksdb.Status;
  */
 
 /**
- * A table file, with what its database has recorded of it.
+ * A table file, with the size and checksum that its database has recorded.
  *
  * @param crc32c of the whole file; empty if an earlier release wrote the file
  */
@@ -60,7 +60,7 @@ public record TableFile(Path path, long size, OptionalInt crc32c) {
   }
 
   /**
-   * Reads the whole file. A missing file is damaged, and so is one that the disk cannot read.
+   * Reads the whole file. A missing file is damaged, and so is a file that the disk cannot read.
    *
    * @return a sentence that names the file and the damage; empty if the file is sound
    * @throws StoreFailedException if the file cannot be opened, which says nothing of its content:

@@ -16,12 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * Implementation notes. RocksDB's point-in-time recovery ends at the first record that is not whole,
- * so what lies behind it is lost whether or not it is cut off here. It must be cut off because
- * recovery of RocksDB 11.8 never ends on some logs whose tail is random bytes: seen within 40 tries
- * of up to 200 kB of them. And it must be cut off because RocksDB steps over zeros where a record
- * should begin, as a page that was never written back has them, and replays what follows the gap.
- * The format of a log, from RocksDB's public description of it:
+ * Implementation notes. RocksDB's point-in-time recovery ends at the first record that is not
+ * whole, so the tail behind that record is lost whether or not it is cut off here. The tail must be
+ * cut off because recovery of RocksDB 11.8 never ends on some logs whose tail is random bytes: seen
+ * within 40 tries of up to 200 kB of them. And it must be cut off because RocksDB steps over zeros
+ * where a record should begin, as a page that was never written back has them, and replays the
+ * records after the gap. The format of a log, from RocksDB's public description of it:
  *
  *   log    := block*                        each 32 KiB, the last one shorter
  *   block  := record* trailer               trailer: fewer bytes than a header, ignored
@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  */
 
 /**
- * Looks at the write-ahead logs before RocksDB does: what follows the last whole record is cut off
- * if an interrupted write can have left it, and refused as damage if not.
+ * Checks the write-ahead logs before RocksDB reads them: the tail after the last whole record is
+ * cut off if an interrupted write can have left it, and refused as damage if not.
  *
  * <p>The rule. Appended bytes that did not reach the disk are missing at the end of the file, or
  * are zeros up to the end of a 512-byte sector. So a record that is not whole was interrupted when
@@ -55,7 +55,7 @@ public final class WalTail {
   private WalTail() {}
 
   /**
-   * Checks the logs of a database that is not open; what is cut off is cut durably on return.
+   * Checks the logs of a database that is not open; any cut is durable on return.
    *
    * @throws StoreCorruptException if a log is damaged, naming it and where; it is left as it is
    */
@@ -160,7 +160,7 @@ public final class WalTail {
         at += recordLength;
       }
       if (length < BLOCK) {
-        return start + at; // what is left is less than a header: a torn one, or nothing
+        return start + at; // the rest is less than a header: a torn one, or nothing
       }
     }
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * RocksDB as the store uses it: options, native handles, records without versions, and what stops
- * when the disk fails. It knows nothing of keys or timestamps.
+ * RocksDB as the store uses it: options, native handles, records without versions, and the
+ * fail-stop for disk failures. This package knows nothing of keys or timestamps.
  *
  * <p>Internal: may change in any release.
  */
