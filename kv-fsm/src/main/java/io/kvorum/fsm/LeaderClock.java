@@ -9,9 +9,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Makes the clock hints that a leader stamps into the entries it proposes: 48 bits of milliseconds
- * and 16 logical bits. They rise strictly while the clock stands still or runs back a little; one
- * that was set back by more is followed, since the log makes timestamps that rise without it. But
- * hints stay above a closed timestamp. Any thread.
+ * and 16 logical bits. The hints rise strictly while the clock stands still or runs back a little;
+ * a clock that was set back by more is followed, since the log makes timestamps that rise without
+ * the clock. But hints stay above a closed timestamp. Any thread.
  */
 final class LeaderClock {
 
@@ -30,8 +30,8 @@ final class LeaderClock {
   }
 
   /**
-   * The hint for a command: this replica's clock, whatever hint the command brings along. A command
-   * that only follows other groups gets no higher one than it asks for, or quiet groups would
+   * The hint for a command: this replica's clock, regardless of the command's own hint. A command
+   * that only follows other groups gets no higher hint than it asks for, or quiet groups would
    * overtake each other for ever.
    *
    * @throws InvalidArgumentException if the command would drag the database into the future: its
@@ -54,7 +54,10 @@ final class LeaderClock {
     return Math.min(Math.max(hint, closed.get() + 1), command.followsTo().orElse(Long.MAX_VALUE));
   }
 
-  /** Returns this replica's clock; all later hints are above it, but for those that only follow. */
+  /**
+   * Returns this replica's clock; all later hints are above it, except the hints of commands that
+   * only follow.
+   */
   long close() {
     return closed.accumulateAndGet(epochMillis.getAsLong() << LOGICAL_BITS, Math::max);
   }

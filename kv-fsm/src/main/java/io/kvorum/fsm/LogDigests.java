@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogDigests {
 
-  /** How many entries a checksum covers; the first one's index is a multiple of it. */
+  /** How many entries a checksum covers; the first entry's index is a multiple of it. */
   static final int WINDOW_ENTRIES = 64;
 
   private static final int KEPT = 1024;
@@ -27,7 +27,7 @@ public final class LogDigests {
   private final CRC32C current = new CRC32C();
   private long next = -1; // index of the entry that continues the current window; -1: none does
 
-  /** The next entry, in the order of the log; one without data is null. */
+  /** The next entry, in the order of the log; the data is null for an entry without data. */
   synchronized void add(long index, long term, @Nullable ByteString data) {
     if (index % WINDOW_ENTRIES == 0) {
       current.reset();

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 final class LogFsyncs implements StateMachine.DataApi {
 
   /*
-   * Implementation notes. Ratis tells nobody that an fsync has ended. But it asks the state machine
-   * to flush its own data before, and waits for that with Future.get() after the fsync, unless it
-   * is set to wait before. So the future that it gets here is done from the start, and looks at the
-   * clock when it is asked.
+   * Implementation notes. Ratis does not report that an fsync has ended. But it asks the state
+   * machine to flush its own data before, and waits for that with Future.get() after the fsync,
+   * unless it is set to wait before. So the future that it gets here is done from the start, and
+   * reads the clock when it is asked.
    */
 
   /** Entries that a leader has under way are few, so their fsyncs are among the newest. */
@@ -33,7 +33,7 @@ final class LogFsyncs implements StateMachine.DataApi {
   private long count;
 
   /**
-   * @param before what happens before each fsync; it must be done when its flush returns
+   * @param before the step before each fsync; it must be done when its flush returns
    * @param observer is told how long each fsync took, in nanoseconds
    */
   LogFsyncs(StateMachine.DataApi before, LongConsumer observer) {

@@ -7,7 +7,7 @@ import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
 
 /**
- * What a state machine tells the replica it belongs to. No method may block; one that throws out of
+ * The events that a state machine reports to its replica. No method may block; an exception from
  * {@link #applied} stops the state machine.
  *
  * @hidden
@@ -22,8 +22,8 @@ public interface ReplicaListener {
 
   /**
    * The durable checkpoint that this start begins with holds every entry of the Raft log and more.
-   * Called before the log is opened, at most once; it must have no entries when this returns,
-   * durably. With what it holds, the entry behind the checkpoint could never be appended to it.
+   * Called before the log is opened, at most once; the log must durably have no entries when this
+   * returns. Otherwise the entry after the checkpoint could never be appended.
    *
    * @throws StoreFailedException if the entries cannot be removed; the start fails
    */
@@ -38,13 +38,15 @@ public interface ReplicaListener {
   /** This replica leads, and is about to put a command into the log. Called by any thread. */
   default void proposed(Command command) {}
 
-  /** An fsync of the Raft log took so long. Called by the log's writer. */
+  /** An fsync of the Raft log took the given time. Called by the log's writer. */
   default void logFsynced(long nanos) {}
 
-  /** This replica follows another leader than before, or the same one again; it may lead itself. */
+  /**
+   * This replica follows another leader than before, or the same leader again; it may lead itself.
+   */
   default void leaderChanged() {}
 
-  /** An entry has replaced the catalog of routes; the new one can be read in the store. */
+  /** An entry has replaced the catalog of routes; the new catalog can be read in the store. */
   default void routesChanged() {}
 
   /** An entry has ended a lease that was not renewed. Also called when the log is replayed. */

@@ -8,7 +8,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * The reply to an entry, as the state machine hands it to Ratis. Ratis gives the same object to the
- * proposer in this process, so its bytes are made only when somebody asks for them.
+ * proposer in this process, so its bytes are made only on demand.
  */
 public record AppliedReply(Reply reply) implements Message {
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * One committed log entry on its way into the store.
  *
  * @param position of the entry
- * @param logData the encoded command; null for an entry without one, of which only the position is
- *     written
+ * @param logData the encoded command; null for an entry without a command, of which only the
+ *     position is written
  * @param decoded the command, when this replica has decoded it already
  * @param future completes with the encoded reply
  */
@@ -24,7 +24,7 @@ public record ApplyItem(
     @Nullable Command decoded,
     CompletableFuture<Message> future) {
 
-  /* What an entry costs in memory besides its log data, roughly. */
+  /* The memory cost of an entry besides its log data, roughly. */
   private static final long OVERHEAD_BYTES = 128;
 
   public static ApplyItem ofCommand(
@@ -36,7 +36,7 @@ public record ApplyItem(
     return new ApplyItem(position, null, null, new CompletableFuture<>());
   }
 
-  /** The command; null for an entry without one. */
+  /** The command; null for an entry without a command. */
   @Nullable Command command() {
     if (logData == null || decoded != null) {
       return decoded;
@@ -44,7 +44,7 @@ public record ApplyItem(
     return Commands.decode(logData);
   }
 
-  /** What it counts against the limits of the queue and of a group. */
+  /** The bytes that the entry counts against the limits of the queue and of an apply batch. */
   long bytes() {
     return OVERHEAD_BYTES + (logData == null ? 0 : logData.size());
   }

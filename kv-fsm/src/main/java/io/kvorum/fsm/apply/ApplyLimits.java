@@ -7,8 +7,8 @@ import io.kvorum.api.InvalidArgumentException;
  * How much of the log is written to the store at once.
  *
  * @param maxGroupEntries most entries in one write, 1 or more
- * @param maxGroupBytes bytes of log data after which a group is closed; an entry larger than that
- *     is a group of its own. Four times as much may wait in the queue.
+ * @param maxGroupBytes bytes of log data after which an apply batch is closed; an entry larger than
+ *     that is a batch of its own. Four times as much may wait in the queue.
  */
 public record ApplyLimits(int maxGroupEntries, long maxGroupBytes) {
 

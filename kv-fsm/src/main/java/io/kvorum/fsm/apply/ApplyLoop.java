@@ -18,23 +18,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread that writes committed entries to the store, group by group.
+ * The one thread that writes committed entries to the store, in apply batches.
  *
  * <p>Invariants (the numbers are those of the durability argument):
  *
  * <ul>
- *   <li>D1: a group is one batch of the store, with the position of its last entry; one that
- *       touches too much is cut into several.
- *   <li>D5: an entry at or below the store's applied position is skipped, by position; one that
- *       leaves a gap above it is a failure.
- *   <li>D6: the first throwable, of whatever kind, ends the loop for good. The futures of its group
- *       and of everything queued complete exceptionally; nothing is added after it.
+ *   <li>D1: an apply batch is one write batch of the store, with the position of its last entry; an
+ *       apply batch that touches too much is cut into several.
+ *   <li>D5: an entry at or below the store's applied position is skipped, by position; an entry
+ *       that leaves a gap above that position is a failure.
+ *   <li>D6: the first throwable, of any kind, ends the loop for good. The futures of its apply
+ *       batch and of everything queued complete exceptionally; nothing is added afterwards.
  *   <li>D8: futures complete in the order of the log, after their entries can be read.
  * </ul>
  */
 public final class ApplyLoop {
 
-  /** What the owner of the loop hears, from the loop's thread. Methods must not block. */
+  /**
+   * The events for the owner of the loop, reported on the loop's thread. Methods must not block.
+   */
   public interface Observer {
 
     /** An entry that the store already held was skipped. */
@@ -43,7 +45,7 @@ public final class ApplyLoop {
     /** Everything up to this position can be read now. */
     void applied(LogPosition position);
 
-    /** An entry has replaced the catalog of routes; the new one can be read in the store. */
+    /** An entry has replaced the catalog of routes; the new catalog can be read in the store. */
     default void routesChanged() {}
 
     /** An entry has ended a lease that was not renewed. */
@@ -123,13 +125,13 @@ public final class ApplyLoop {
     return failure.get();
   }
 
-  /** Ends the loop from outside with a failure; of several only the first counts. */
+  /** Ends the loop from outside with a failure; of several failures only the first counts. */
   public void fail(Throwable cause) {
     fail(cause, List.of());
   }
 
   /**
-   * Ends the loop; the group that is being written is finished first, what is queued is not.
+   * Ends the loop; the batch that is being written is finished first, the queued entries are not.
    *
    * @return false if the thread had not ended when the timeout passed
    */
@@ -142,7 +144,7 @@ public final class ApplyLoop {
     return thread == Thread.currentThread() || !thread.isAlive();
   }
 
-  /** An exception that says that, and why, nothing is applied any more. */
+  /** An exception that says that nothing is applied any more, and why. */
   public StoreFailedException stopped() {
     Throwable first = failure.get();
     return first == null
@@ -182,10 +184,12 @@ public final class ApplyLoop {
     }
   }
 
-  /* Only the position tells; the entry may have left no trace in the data, or a later one. */
+  /* Only the position tells; the entry may have left no trace in the data, or a later entry may
+   * have overwritten it. */
   private void skip(ApplyItem item, LogPosition held) {
     LogPosition position = item.position();
-    // Terms never fall along a log, so a higher one below the held position is another log's.
+    // Terms never fall along a log, so a higher term below the held position belongs to another
+    // log.
     boolean other = position.index() == held.index() && position.term() != held.term();
     if (other || position.term() > held.term()) {
       throw new StoreCorruptException(

@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 
 /**
  * The entries between Ratis, which hands them over one by one, and the apply thread, which takes
- * them in groups. Any number of threads may add; one takes.
+ * them in batches. Any number of threads may add; one takes.
  *
  * <p>Invariants: (1) entries leave in the order they came; (2) the bytes that wait are at most the
  * limit, or one entry; (3) once closed, nothing is added or taken any more.
@@ -27,12 +27,12 @@ public final class ApplyQueue {
   private long done; // how many of them have been dealt with
   private int taken; // how many are being worked on
   private boolean closed;
-  private long wanted = Long.MIN_VALUE; // who takes waits for an entry with this index
+  private long wanted = Long.MIN_VALUE; // the taker waits for an entry with this index
 
   /**
    * @param expected index of the last entry that is certain to come and worth a wait; -1 for none.
    *     Called often; must not block
-   * @param gatherNanos how long a group waits for entries that are certain to come
+   * @param gatherNanos how long a batch waits for entries that are certain to come
    */
   ApplyQueue(ApplyLimits limits, LongSupplier expected, long gatherNanos) {
     this.limits = limits;
@@ -62,9 +62,9 @@ public final class ApplyQueue {
   }
 
   /**
-   * Takes what is there, up to the limits of a group. Waits when there is nothing, and for a
+   * Takes the queued entries, up to the limits of a batch. Waits when there is nothing, and for a
    * bounded time for entries that are committed already, and so are on their way: they may share
-   * the group's write. The group counts as being worked on until {@link #done}.
+   * the batch's write. The batch counts as being worked on until {@link #done}.
    *
    * @return empty when the queue is closed
    */
@@ -90,8 +90,8 @@ public final class ApplyQueue {
   }
 
   /*
-   * Ratis hands over one by one what was committed in one step, and the first entry alone would
-   * take a whole fsync for itself. A lone writer's entry is the last committed one: no wait.
+   * Ratis hands over the entries of one commit step one by one, and the first entry alone would
+   * take a whole fsync for itself. A lone writer's entry is the last committed entry: no wait.
    */
   private void gather() throws InterruptedException {
     long begin = System.nanoTime();
@@ -111,7 +111,7 @@ public final class ApplyQueue {
     return items.size() >= limits.maxGroupEntries() || queuedBytes >= limits.maxGroupBytes();
   }
 
-  /** The group taken last has been dealt with. */
+  /** The batch taken last has been dealt with. */
   synchronized void done() {
     done += taken;
     taken = 0;
@@ -136,7 +136,7 @@ public final class ApplyQueue {
     return !closed;
   }
 
-  /** Ends the queue and wakes everybody who waits. Returns what had not been taken. */
+  /** Ends the queue and wakes all waiting threads. Returns the entries that were not taken. */
   synchronized List<ApplyItem> close() {
     closed = true;
     List<ApplyItem> rest = new ArrayList<>(items);

@@ -11,14 +11,14 @@ import org.apache.ratis.statemachine.StateMachine;
 
 /**
  * The entries that this replica has appended for a leader and has not applied yet. Ratis keeps each
- * of them on the heap until it is applied, and has no bound on how many there are. So while those
- * that could be applied hold too many bytes, the log's writer is held back before its next fsync:
- * the leader gets its answer later, and sends less.
+ * of them on the heap until it is applied, and has no bound on how many there are. So while the
+ * entries that could be applied hold too many bytes, the log's writer is held back before its next
+ * fsync: the leader gets its answer later, and sends less.
  *
- * <p>A replica whose applying goes on keeps to the bound that way. One whose applying stands still
- * is not held back, but for a moment: its log must go on, and what stands still has other causes.
- * Nor is one that could not apply anything, or for longer than the longest wait. A leader's own
- * proposals do not count; they have a bound of their own.
+ * <p>A replica whose applying goes on keeps to the bound that way. A replica whose applying stands
+ * still is held back only for a moment: its log must go on, and a standstill has other causes. A
+ * replica that could not apply anything is not held back, and no replica is held back for longer
+ * than the longest wait. A leader's own proposals do not count; they have a bound of their own.
  *
  * <p>Thread-safe. {@link #flush} is called by the log's writer, {@link #truncate} and {@link
  * #appended} by Ratis under the log's lock, {@link #applied} by the apply thread.
@@ -40,7 +40,7 @@ public final class Backlog implements StateMachine.DataApi {
    * @param maxBytes of entries that could be applied, above which the log's writer is held back
    * @param committed index of the last entry that could be applied; -1 when that is not known
    * @param maxWaitMillis for one fsync of the log
-   * @param standstillMillis after so long without anything applied, one does not wait
+   * @param standstillMillis after this time without an applied entry, the writer does not wait
    */
   public Backlog(long maxBytes, LongSupplier committed, long maxWaitMillis, long standstillMillis) {
     this.maxBytes = maxBytes;
@@ -60,7 +60,7 @@ public final class Backlog implements StateMachine.DataApi {
     remove(entries.headMap(index, true));
   }
 
-  /** What was appended from this index on is not in the log any more. */
+  /** The entries from this index on are not in the log any more. */
   @Override
   public synchronized CompletableFuture<Void> truncate(long index) {
     remove(entries.tailMap(index, true));
@@ -94,7 +94,7 @@ public final class Backlog implements StateMachine.DataApi {
         before = bytes;
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // for whoever interrupts the log's writer
+      Thread.currentThread().interrupt(); // for the code that interrupts the writer
     }
     holding = false;
     return CompletableFuture.completedFuture(null);

@@ -14,12 +14,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive entries of a log on their way into the store, in one batch. Nobody else opens such a
- * batch: it may skip its fsync, because the log still has the entries.
+ * Consecutive entries of a log on their way into the store, in one batch. No other class opens such
+ * a batch: it may skip its fsync, because the log still has the entries.
  */
 final class EntryBatch implements AutoCloseable {
 
-  /** A short entry may touch long values, so a batch is full by what it holds as well. */
+  /** A short entry may touch long values, so a batch is full by the bytes that it holds as well. */
   private static final long FULL_BYTES = 32L * 1024 * 1024;
 
   private final RaftBatch batch;
@@ -31,7 +31,7 @@ final class EntryBatch implements AutoCloseable {
     this.interpreter = new Interpreter(batch);
   }
 
-  /** Carries out an entry; null stands for one of Raft itself. */
+  /** Carries out an entry; null stands for an entry of Raft itself. */
   List<Outcome> carryOut(LogPosition position, @Nullable Command command) {
     last = position;
     return command == null ? List.of() : interpreter.interpret(position, command);
@@ -40,7 +40,7 @@ final class EntryBatch implements AutoCloseable {
   /**
    * Carries out an entry as far as it commits up to a timestamp.
    *
-   * @return false if something of it is left out
+   * @return false if a part of the entry is left out
    */
   boolean carryOut(LogPosition position, Command command, long upTo) {
     long before = batch.lastCommitTs();
@@ -74,7 +74,7 @@ final class EntryBatch implements AutoCloseable {
     return batch.lastCommitTs();
   }
 
-  /** Writes what was carried out, with the position of the last entry. */
+  /** Writes the applied entries, with the position of the last entry. */
   void commit() {
     if (last != null) {
       batch.commit(last);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out committed entries on a store that no running replica applies to, up to a commit
- * timestamp. The store then holds what the replicas held at that moment.
+ * timestamp. The store then holds the state that the replicas had at that moment.
  */
 public final class LogReplay implements AutoCloseable {
 
@@ -27,7 +27,7 @@ public final class LogReplay implements AutoCloseable {
    */
   public record Entry(LogPosition position, @Nullable ByteString command) {
 
-    /** Of an entry of Ratis. */
+    /** Converts an entry of Ratis. */
     public static Entry of(LogEntryProto entry) {
       return new Entry(
           new LogPosition(entry.getTerm(), entry.getIndex()),
@@ -52,7 +52,7 @@ public final class LogReplay implements AutoCloseable {
   }
 
   /**
-   * Carries out a fork as the next entry of a store, and has it leave out everything after a
+   * Carries out a fork as the next entry of a store, and has the fork leave out everything after a
    * timestamp that the store has passed already. Both are written together.
    */
   public static void forkAfter(
@@ -114,12 +114,12 @@ public final class LogReplay implements AutoCloseable {
     }
   }
 
-  /** Writes what was carried out and not written yet. */
+  /** Writes the applied entries that are not written yet. */
   public void finish() {
     commit();
   }
 
-  /** Drops what was not written. */
+  /** Drops the entries that were not written. */
   @Override
   public void close() {
     EntryBatch open = batch;

@@ -14,8 +14,9 @@ public final class CheckpointCheck {
   private CheckpointCheck() {}
 
   /**
-   * The finished checkpoints in the state machine's directory, by name; none if it is missing. One
-   * without a manifest is what a crash left of an unfinished one, and is not among them.
+   * The finished checkpoints in the state machine's directory, by name; none if it is missing. A
+   * directory without a manifest is an unfinished checkpoint left by a crash, and is not among
+   * them.
    */
   public static List<Path> checkpoints(Path stateMachineDir) throws IOException {
     if (!Files.isDirectory(stateMachineDir)) {
@@ -36,7 +37,7 @@ public final class CheckpointCheck {
   /**
    * Reads the manifest and every file of a checkpoint.
    *
-   * @return the database in it, whose files are what the manifest says
+   * @return the database in it, whose files match the manifest
    * @throws IOException naming the first file that differs
    */
   public static Path verify(Path checkpoint) throws IOException {

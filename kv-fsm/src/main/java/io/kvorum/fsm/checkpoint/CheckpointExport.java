@@ -28,8 +28,9 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Copies a checkpoint out of a replica that runs, and gives a new replica its first one. A copy has
- * the layout of a checkpoint, one more file in it, and is verified with {@link CheckpointCheck}.
+ * Copies a checkpoint out of a running replica, and gives a new replica its first checkpoint. A
+ * copy has the layout of a checkpoint, one more file in it, and is verified with {@link
+ * CheckpointCheck}.
  */
 public final class CheckpointExport {
 
@@ -37,7 +38,7 @@ public final class CheckpointExport {
   private static final String TABLE_SUFFIX = ".sst";
   private static final int BUFFER_BYTES = 1 << 20;
 
-  /** How much longer a copy rests than it works, because writes go on meanwhile. */
+  /** The ratio of pause to work in a copy. The copy pauses because writes go on meanwhile. */
   private static final int PAUSES = 4;
 
   private CheckpointExport() {}
@@ -48,13 +49,13 @@ public final class CheckpointExport {
     /** Written when the store's files are complete in the copy, in this directory. */
     byte[] about(Path database) throws IOException;
 
-    /** Whether a copy of the same name, which is there already, is as good as the new one. */
+    /** Whether a copy of the same name, which is there already, is as good as the new copy. */
     default boolean keeps(Path existing) throws IOException {
       return true;
     }
   }
 
-  /** A checkpoint that can be copied, on this host or another one. One thread at a time. */
+  /** A checkpoint that can be copied, on this host or another host. One thread at a time. */
   public interface Source extends AutoCloseable {
 
     /** The content of its manifest. */
@@ -63,12 +64,12 @@ public final class CheckpointExport {
     /** Reads a file that the manifest lists. */
     InputStream open(String path) throws IOException;
 
-    /** The checkpoint may go. */
+    /** Releases the checkpoint, which may then be deleted. */
     @Override
     void close();
   }
 
-  /** A checkpoint of this host, which is let go with the result. */
+  /** A checkpoint of this host, which is released when the result is closed. */
   public static Source source(HeldCheckpoint held) throws IOException {
     CheckpointManifest manifest = CheckpointManifest.read(held.dir());
     return new Source() {
@@ -160,7 +161,7 @@ public final class CheckpointExport {
     DurableFiles.rename(copy, copy.resolveSibling(UNFINISHED + "deletion-" + copy.getFileName()));
   }
 
-  /** Deletes retired copies, and those whose writers were stopped. No writer may be at work. */
+  /** Deletes retired copies, and copies whose writers were stopped. No writer may be at work. */
   public static void deleteUnfinished(Path folder) throws IOException {
     for (Path each : DurableFiles.list(folder)) {
       if (each.getFileName().toString().matches(UNFINISHED + "(deletion-)?checkpoint-.*")) {
@@ -174,7 +175,7 @@ public final class CheckpointExport {
    * without it. Its log goes on behind the store's position.
    *
    * @param stateMachineDir where Ratis expects the checkpoints of the group
-   * @param tmpDir where Ratis collects those that it receives
+   * @param tmpDir where Ratis collects the checkpoints that it receives
    */
   public static void begin(CheckpointableStore store, Path stateMachineDir, Path tmpDir)
       throws IOException {
@@ -183,7 +184,7 @@ public final class CheckpointExport {
     Checkpoint unused = checkpoints.write(store);
   }
 
-  /** All copies in a folder, those too that have lost their manifest. */
+  /** All copies in a folder, including those that have lost their manifest. */
   public static List<Path> copies(Path folder) throws IOException {
     return DurableFiles.list(folder).stream()
         .filter(dir -> Checkpoint.positionOf(dir).isPresent())
@@ -211,7 +212,8 @@ public final class CheckpointExport {
     return files;
   }
 
-  /* Of the newest copy, by hash. Terms come first: a restored group goes back in its indexes. */
+  /* The table files of the newest copy, by hash. Terms come first: a restored group goes back in
+   * its indexes. */
   private static Map<String, Path> newestTables(Path folder) throws IOException {
     Optional<Path> newest =
         CheckpointCheck.checkpoints(folder).stream()
@@ -257,7 +259,7 @@ public final class CheckpointExport {
     }
   }
 
-  /* Not every file system has links; without them each copy holds all of its files. */
+  /* Not every file system has links; without links each copy holds all of its files. */
   private static boolean isLinked(Path existing, Path link) {
     try {
       Files.createLink(link, existing);

@@ -5,9 +5,9 @@ import java.nio.file.Path;
 import org.apache.ratis.statemachine.SnapshotInfo;
 
 /**
- * A checkpoint that is copied to a replica which the log does not reach any more. Until this is
- * closed, the checkpoint stays for as long as the replica has not got it, and so does the log
- * behind what the replica has. When the disk has no room for that, both may go before.
+ * A checkpoint that is copied to a replica which the log does not reach any more. Until this hold
+ * is closed, the checkpoint stays for as long as the replica has not got it, and so does the log
+ * after the replica's position. When the disk has no room for that, both may be deleted earlier.
  *
  * <p>Thread-safe.
  */
@@ -26,21 +26,21 @@ public final class HeldCheckpoint implements AutoCloseable {
     this.snapshot = snapshot;
   }
 
-  /** What is to be sent. */
+  /** The checkpoint to send. */
   public SnapshotInfo snapshot() {
     return snapshot;
   }
 
   /**
    * The replica has everything up to this index. To be called from time to time with the same index
-   * too: it looks whether the disk still has room.
+   * too: the call checks whether the disk still has room.
    */
   public void reached(long index) {
     reached = index;
     all.checkRoom();
   }
 
-  /** Everything may go. */
+  /** Releases the checkpoint and the log. */
   @Override
   public void close() {
     all.remove(this);
@@ -55,7 +55,9 @@ public final class HeldCheckpoint implements AutoCloseable {
     return reached < snapshot.getIndex();
   }
 
-  /** The first entry of the log that stays; the one before the first that the replica lacks. */
+  /**
+   * The first entry of the log that stays; the entry before the first entry that the replica lacks.
+   */
   long firstKept() {
     return Math.max(reached, snapshot.getIndex());
   }

@@ -26,8 +26,8 @@ final class HeldCheckpoints {
   private boolean full; // it was said
 
   /**
-   * @param room whether the disk has room for what is held
-   * @param onLetGo called when it has not, and nothing is held any more
+   * @param room whether the disk has room for the held checkpoints and log
+   * @param onLetGo called when the disk has no room, and nothing is held any more
    */
   HeldCheckpoints(BooleanSupplier room, Runnable onLetGo) {
     this.room = room;
@@ -55,7 +55,7 @@ final class HeldCheckpoints {
     return held.stream().mapToLong(HeldCheckpoint::firstKept).min().orElse(Long.MAX_VALUE);
   }
 
-  /** Lets go of everything when the disk has no room for it. */
+  /** Releases all holds when the disk has no room for them. */
   void checkRoom() {
     boolean roomy = room.getAsBoolean();
     synchronized (this) {

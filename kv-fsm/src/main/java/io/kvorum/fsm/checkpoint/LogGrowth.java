@@ -4,7 +4,7 @@ package io.kvorum.fsm.checkpoint;
 /** How much of the log was handed over since the newest checkpoint was begun. Thread-safe. */
 final class LogGrowth {
 
-  /* One that could not be taken is tried again after this part of the schedule. */
+  /* A checkpoint that could not be taken is tried again after this part of the schedule. */
   private static final int PARTS = 8;
 
   private final CheckpointSchedule schedule;
@@ -29,7 +29,7 @@ final class LogGrowth {
     return entries >= entriesDue || bytes >= bytesDue;
   }
 
-  /** A checkpoint begins that holds what was counted. */
+  /** A checkpoint begins that holds the counted entries. */
   synchronized void restart() {
     entries = 0;
     bytes = 0;
@@ -37,7 +37,7 @@ final class LogGrowth {
     bytesDue = schedule.bytes();
   }
 
-  /** None could be taken: it is due again when some more was counted. */
+  /** No checkpoint could be taken: the next is due when some more entries were counted. */
   synchronized void postpone() {
     entriesDue = later(entries, schedule.entries());
     bytesDue = later(bytes, schedule.bytes());

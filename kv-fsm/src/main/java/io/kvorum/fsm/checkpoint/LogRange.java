@@ -24,12 +24,12 @@ public record LogRange(long first, long last) {
 
   /**
    * Checks that log, checkpoint and store fit together. The log must go on where the durable state
-   * ends, the newest checkpoint's or the store's: what lies between is applied nowhere. And it must
-   * still reach what the store has applied, which was in the log, synced: if it did not, new
-   * entries would get indexes that the store takes for applied, and would be skipped.
+   * ends, the newest checkpoint's or the store's: the entries in between would be applied nowhere.
+   * And the log must still reach the store's applied entry, which was in the log, synced: if it did
+   * not, new entries would get indexes that the store takes for applied, and would be skipped.
    *
-   * @param applied what the store has applied
-   * @param durable up to where the store would still have it after a power loss
+   * @param applied the store's applied position
+   * @param durable up to where the store would still have its entries after a power loss
    * @param snapshotIndex index of the newest checkpoint; -1 when there is none
    * @throws StoreCorruptException if entries are missing, naming them
    */
@@ -63,7 +63,7 @@ public record LogRange(long first, long last) {
     }
   }
 
-  /** Whether it holds entries, and none that a checkpoint up to this one lacks, nor its last. */
+  /** Whether the log has entries, and ends before the checkpoint's last entry. */
   public boolean endsBefore(TermIndex checkpoint) {
     return last >= first && first >= 0 && last < checkpoint.getIndex();
   }
@@ -73,7 +73,7 @@ public record LogRange(long first, long last) {
   }
 
   /**
-   * What a start does with the log, as a sentence.
+   * Describes what a start does with the log, as a sentence.
    *
    * @param begin where Ratis's walk over the log begins: behind this entry
    */

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The parts of a checkpoint that have come from the leader so far. Ratis writes them, each attempt
- * into a folder of its own; it fsyncs nothing, and leaves what was broken off.
+ * into a folder of its own; it fsyncs nothing, and leaves the parts of interrupted attempts.
  *
  * <p>Thread-safe.
  */
@@ -46,7 +46,7 @@ final class ReceivedCheckpoint {
     bytes += partBytes;
   }
 
-  /* Only when Ratis has taken a part of the new one: it may have come from a leader of old. */
+  /* Only when Ratis has taken a part of the new attempt, which may come from a former leader. */
   private void deleteBrokenOff(Path current) throws IOException {
     if (!Files.exists(current)) {
       return;
@@ -60,7 +60,7 @@ final class ReceivedCheckpoint {
     }
   }
 
-  /** Makes durable what has come since the last time. */
+  /** Makes durable the parts that have come since the last sync. */
   synchronized void sync() throws IOException {
     bytes = 0;
     for (Path each : DurableFiles.deepestFirst(dir)) {
@@ -72,7 +72,7 @@ final class ReceivedCheckpoint {
     }
   }
 
-  /** Ratis has put it in its place. */
+  /** Ratis has put the checkpoint in place. */
   synchronized void installed() {
     synced.clear();
   }

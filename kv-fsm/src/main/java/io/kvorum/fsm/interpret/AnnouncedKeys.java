@@ -12,12 +12,15 @@ import java.util.Map;
 /** The values of a range that end with a lease. They have no expiry that a cursor could tell. */
 public final class AnnouncedKeys {
 
-  /** In the place of the expiry of such a value. */
+  /** The marker in the place of the expiry of such a value. */
   public static final long WITH_LEASE = -2;
 
   private final Map<ByteBuffer, Long> commitTs = new HashMap<>();
 
-  /** As they are now; make it right after the cursor that it is for. */
+  /**
+   * Reads the announced keys as they are now. Create this object right after the cursor that it
+   * serves.
+   */
   public AnnouncedKeys(StoreReader store, KeyRange range) {
     if (range.isEmpty()) {
       return;

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a transaction that has read some keys as other transactions were about to leave them. Such
- * a key is compared by value and expiry instead of by timestamp. If it is equal, the transaction
- * would read the same now, however the key came to be so.
+ * a key is compared by value and expiry instead of by timestamp. If both are equal, the transaction
+ * would read the same now, however the key got that value.
  */
 public final class AssumedWrites {
 
@@ -50,7 +50,7 @@ public final class AssumedWrites {
         now);
   }
 
-  /* As read keys they meet locks and moves like any other. */
+  /* As read keys, the assumed writes meet locks and moves like any other. */
   private static Set<byte[]> checkedKeys(TransactionRequest transaction) {
     if (transaction.assumed().size() > MOST) {
       throw new InvalidArgumentException("a transaction can assume at most " + MOST + " writes");

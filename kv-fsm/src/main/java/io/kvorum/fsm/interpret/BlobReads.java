@@ -19,13 +19,13 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** What a store refers to of the bytes that are kept beside the log. Any thread. */
+/** Reads a store's references to blobs, the bytes that are kept beside the log. Any thread. */
 public final class BlobReads {
 
   private BlobReads() {}
 
   /**
-   * Shows every blob that the store refers to, all from one point in time.
+   * Visits every blob that the store refers to, all from one point in time.
    *
    * @return the name of the oldest upload of blobs that is not finished, which is the timestamp
    *     with which it began; {@link Long#MAX_VALUE} if there is none
@@ -44,7 +44,7 @@ public final class BlobReads {
     return oldest;
   }
 
-  /** Shows every blob of an upload; none if it is not there. */
+  /** Visits every blob of an upload; none if the upload does not exist. */
   public static void visit(StoreReader store, long upload, Consumer<Blob> visitor) {
     try (RecordCursor records = openUpload(store, upload)) {
       while (records.next()) {
@@ -56,8 +56,8 @@ public final class BlobReads {
   /**
    * The next large value whose bytes are in the store itself; empty if there is none.
    *
-   * @param after the {@link LargeReference#id} of the one before; -1: from the first one
-   * @param longerThan others do not count
+   * @param after the {@link LargeReference#id} of the previous value; -1: from the first value
+   * @param longerThan shorter values do not count
    */
   public static Optional<LargeReference> nextInStore(
       StoreReader store, long after, long longerThan) {
@@ -103,7 +103,7 @@ public final class BlobReads {
     return List.copyOf(keys);
   }
 
-  /** The same for a store that is open. */
+  /** The keys that need one of these blobs, in an open store. */
   public static List<byte[]> keys(StoreReader store, Set<Blob> blobs) {
     return keys(
         (range, visitor) -> {
@@ -121,7 +121,7 @@ public final class BlobReads {
     return RecordKeys.all(UploadKeys.PARTS.space());
   }
 
-  /** The blob that such a record refers to; empty if it is that of an upload. */
+  /** The blob that such a record refers to; empty for the record of an upload. */
   public static Optional<Blob> blob(byte[] key, byte[] value) {
     return UploadKeys.isUpload(key) ? Optional.empty() : Optional.of(Blob.decode(value));
   }

@@ -43,7 +43,7 @@ final class CommitRecord {
       return highest;
     }
 
-    /** Begins a commit; so many changes must follow. */
+    /** Begins a commit; the given number of changes must follow. */
     void begin(long commitTs, int changes) {
       if (isEmpty()) {
         lowest = commitTs;

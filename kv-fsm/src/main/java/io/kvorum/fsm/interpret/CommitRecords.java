@@ -10,26 +10,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. What a commit has changed cannot be found in the store by its timestamp: a
- * fresh key has no garbage record, and the Raft log is purged, and lost to a replica that installs a
- * checkpoint. So it is written once more, the keys without their values, in the batch of the data.
+ * Implementation notes. The changes of a commit cannot be found in the store by its timestamp: a
+ * fresh key has no garbage record, and the Raft log is purged, and lost to a replica that installs
+ * a checkpoint. So the changes are written once more, the keys without their values, in the batch
+ * of the data.
  *
  * One record for an entry, not for a commit: entries hold up to a thousand small writes under load.
- * It must not be one for a group of entries, since replicas group as they like and have to hold the
- * same bytes. Its key is the highest timestamp in it, so the first record above a timestamp holds the
- * first commit above it, and the watermark removes whole records: all it reaches, with one delete of
- * a range, which begins where the last one ended so that RocksDB keeps no pile of them.
+ * A record must not cover a batch of entries, since replicas batch as they like and have to hold
+ * the same bytes. A record's key is the highest timestamp in it, so the first record above a
+ * timestamp holds the first commit above it, and the watermark removes whole records: all that it
+ * reaches, with one delete of a range, which begins where the previous delete ended so that RocksDB
+ * keeps no pile of range tombstones.
  */
 
 /**
- * Writes down which keys each commit of an entry has changed, for whoever watches.
+ * Writes down which keys each commit of an entry has changed, for watches.
  *
- * <p>Invariant: between two entries a record stands exactly for what was committed above the
- * watermark; its key is above the watermark, the lowest commit in it may not be.
+ * <p>Invariant: between two entries a record stands exactly for the commits above the watermark;
+ * its key is above the watermark, the lowest commit in it may not be.
  */
 final class CommitRecords {
 
-  /** A record that has grown to this ends with the commit that made it so. */
+  /** A record that has grown to this size ends with the commit that filled it. */
   static final int FULL_BYTES = 64 * 1024;
 
   private final RaftBatch batch;
@@ -40,7 +42,7 @@ final class CommitRecords {
     this.batch = batch;
   }
 
-  /** These were written at this commit timestamp; at least one. */
+  /** These mutations were written at this commit timestamp; at least one. */
   void written(List<Mutation> mutations, long commitTs) {
     record.begin(commitTs, mutations.size());
     for (Mutation mutation : mutations) {
@@ -70,7 +72,7 @@ final class CommitRecords {
     return changed;
   }
 
-  /** Removes the records that the watermark has reached; called before it is raised. */
+  /** Removes the records that the watermark has reached; called before the watermark is raised. */
   void trim(long minRetainedTs) {
     long from = batch.minRetainedTs();
     if (minRetainedTs > from) {

@@ -7,13 +7,13 @@ import io.kvorum.api.RaftBatch;
 import java.util.List;
 
 /**
- * What has to be looked at when time has come: sessions and locks that may have expired, finished
- * transactions that may be forgotten. A record that finds its object alive is thrown away by
- * whoever asked for it, or asked for again, so objects that are prolonged move nothing here.
+ * The timers of the state machine: sessions and locks that may have expired, finished transactions
+ * that may be forgotten. A record that finds its object alive is thrown away by the code that added
+ * it, or added again, so objects that are prolonged move nothing here.
  */
 final class DueRecords {
 
-  /** Most that one entry looks at: what is left waits for the next one. */
+  /** The most due records that one entry handles; the rest waits for the next entry. */
   static final int AT_ONCE = 16;
 
   private static final byte[] NOTHING = {};
@@ -26,18 +26,18 @@ final class DueRecords {
     this.totals = totals;
   }
 
-  /** Asks for the record, of a session or a transaction, to be looked at. */
+  /** Schedules a check of the record of a session or a transaction. */
   void add(long dueTs, byte[] recordKey) {
     batch.putRecord(RecordKeys.due(dueTs, recordKey), NOTHING);
     totals.nextDue(Math.min(totals.nextDue(), dueTs));
   }
 
-  /** Takes back what {@link #add} has asked for. */
+  /** Cancels a check that {@link #add} has scheduled. */
   void remove(long dueTs, byte[] recordKey) {
     batch.deleteRecord(RecordKeys.due(dueTs, recordKey));
   }
 
-  /** Hands over what is due, oldest first, a bounded part of it. */
+  /** Hands over a bounded number of due records, oldest first. */
   void take(long now, Visitor visitor) {
     if (totals.nextDue() > now) {
       return;

@@ -8,26 +8,27 @@ import io.kvorum.fsm.wire.Commands;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all replicas of a group can do, as a number. The log raises it only after each member runs a
- * release that knows the next one, and it never falls; so it is the same on all replicas, and in
- * each checkpoint. A request that came with level 2 is in no log below level 2.
+ * The features that all replicas of a group support, as a number. The log raises the level only
+ * after each member runs a release that knows the next level, and the level never falls; so it is
+ * the same on all replicas, and in each checkpoint. A request that came with level 2 is in no log
+ * below level 2.
  */
 public final class FeatureLevel {
 
-  /** That of version 0.1, and of each group that has not been raised yet. */
+  /** The level of version 0.1, and of each group that has not been raised yet. */
   public static final int FIRST = 1;
 
-  /** The highest that this release can do. */
+  /** The highest level that this release supports. */
   public static final int NEWEST = Commands.VERSION;
 
   private FeatureLevel() {}
 
-  /** That of the group whose log this store has applied. */
+  /** The level of the group whose log this store has applied. */
   public static int of(StoreReader store) {
     return decode(store.getRecord(RecordKeys.level()));
   }
 
-  /** The same while entries are applied: what a command means may depend on it. */
+  /** The level while entries are applied: the meaning of a command may depend on it. */
   static int of(RaftBatch batch) {
     return decode(batch.getRecord(RecordKeys.level()));
   }
@@ -50,7 +51,7 @@ public final class FeatureLevel {
   }
 
   /**
-   * Refuses a store that a newer release has written: this one would misread its records.
+   * Refuses a store that a newer release has written: this release would misread its records.
    *
    * @throws StoreFailedException if its level is above {@link #NEWEST}
    */

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Hands ranges over from one group to another, and keeps writes out that belong to another one. */
+/** Hands ranges over from one group to another, and refuses writes that belong to another group. */
 final class HandOvers {
 
   /** Most bytes of the holdings: as much as a state record may hold, with room to change them. */
@@ -45,7 +45,7 @@ final class HandOvers {
 
   // ---- writes --------------------------------------------------------------------------------
 
-  /** The refusal of a write of keys that the group does not hold; null: it may happen. */
+  /** The refusal of a write of keys that the group does not hold; null: the write may happen. */
   @Nullable Outcome ofWrites(List<Mutation> mutations) {
     Holdings held = holdings();
     if (held != null) {
@@ -58,7 +58,7 @@ final class HandOvers {
     return null;
   }
 
-  /** The same for what a transaction has read and writes. */
+  /** The refusal for the reads and writes of a transaction, or null. */
   @Nullable Outcome ofTransaction(TransactionRequest transaction) {
     Holdings held = holdings();
     if (held == null) {
@@ -74,7 +74,7 @@ final class HandOvers {
     return refusal == null ? ofWrites(Updates.asWrites(transaction.updates())) : refusal;
   }
 
-  /** The same for all keys of some ranges. */
+  /** The refusal for all keys of some ranges, or null. */
   @Nullable Outcome ofRanges(List<KeyRange> ranges) {
     Holdings held = holdings();
     if (held != null) {
@@ -127,8 +127,9 @@ final class HandOvers {
   }
 
   /*
-   * Said again it is no harm: whoever says so may have been interrupted. A group that holds nothing
-   * so far must be empty: what its owner has written alone would be hidden, and then deleted.
+   * Repeating this step does no harm: its sender may have been interrupted. A group that holds
+   * nothing so far must be empty: keys that its owner has written to the group alone would be
+   * hidden, and then deleted.
    */
   private @Nullable Outcome hold(Request.HandOver request, long now) {
     if (holdings() != null) {

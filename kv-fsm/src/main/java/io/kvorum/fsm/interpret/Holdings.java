@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which keys a group holds, of those that several groups hold together. Immutable.
+ * Which keys a group holds, of the keys that several groups hold together. Immutable.
  *
  * @param move the number of the last attempt to hand ranges over that the group was part of
  * @param parts in the order of their keys, none empty, no two overlapping; the group has nothing to
@@ -24,15 +24,19 @@ public record Holdings(long move, List<Part> parts) {
 
   private static final byte[] FIRST_KEY = {};
 
-  /** What the group has to do with a range. */
+  /** The group's relation to a range. */
   public enum State {
-    /** Reads and writes are its own. */
+    /** The group serves the reads and writes of the range. */
     HELD('h'),
-    /** It can be read; new writes are refused, because the range is about to be handed over. */
+    /**
+     * The range can be read; new writes are refused, because the range is about to be handed over.
+     */
     CLOSING('c'),
-    /** Another group holds it, or will in a moment; the data is still there, for older reads. */
+    /**
+     * Another group holds the range, or will in a moment; the data is still there, for older reads.
+     */
     GIVEN('g'),
-    /** Its data is coming in. */
+    /** The range's data is coming in. */
     RECEIVING('r');
 
     private final char code;
@@ -86,7 +90,9 @@ public record Holdings(long move, List<Part> parts) {
     return false;
   }
 
-  /** Whether all keys of a range can be read here at a timestamp, and no group has newer ones. */
+  /**
+   * Whether all keys of a range can be read here at a timestamp, and no group has newer versions.
+   */
   public boolean isReadable(KeyRange range, long ts) {
     return firstOutside(range, part -> READABLE.contains(part.state()) && part.since() <= ts)
         == null;
@@ -130,7 +136,7 @@ public record Holdings(long move, List<Part> parts) {
   }
 
   /**
-   * The same with other parts in a range.
+   * These holdings with other parts in a range.
    *
    * @param newMove the attempt that changes them
    * @param oldest no read below it is possible any more

@@ -17,10 +17,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out commands on one batch of the store. Pure: what it writes and answers depends on the
- * batch and the commands alone, so replicas that are fed the same log hold the same bytes. It reads
- * no clock, random source or environment, starts no thread and does no I/O of its own. One thread;
- * of no use once the batch has ended.
+ * Carries out commands on one batch of the store. Pure: its writes and replies depend on the batch
+ * and the commands alone, so replicas that are fed the same log hold the same bytes. It reads no
+ * clock, random source or environment, starts no thread and does no I/O of its own. One thread; of
+ * no use once the batch has ended.
  *
  * <p>A refusal is an {@link Outcome}, and leaves the data as it was before that request. Anything
  * that the store throws besides its refusals is a failure of the replica and goes to the caller.
@@ -43,7 +43,7 @@ public final class Interpreter {
   private final Leases leases;
   private boolean hasChangedRoutes;
 
-  /** For all commands that go into the batch: it keeps what it has looked up. */
+  /** One interpreter serves all commands that go into the batch, and caches its lookups. */
   public Interpreter(RaftBatch batch) {
     this.batch = batch;
     this.totals = new Totals(batch);
@@ -72,8 +72,8 @@ public final class Interpreter {
   }
 
   /**
-   * The same up to a timestamp: before the first request that commits above it, it stops. One
-   * outcome for each request before that.
+   * Carries out requests up to a timestamp, and stops before the first request that commits above
+   * it. One outcome for each request before that.
    */
   public List<Outcome> interpret(LogPosition position, Command command, long upTo) {
     reservations.at(command.clockHint());
@@ -100,7 +100,7 @@ public final class Interpreter {
     }
     sessions.write();
     commits.write();
-    batch.advanceTo(hint); // time passes, whatever became of the requests
+    batch.advanceTo(hint); // time passes, even if requests are refused
     return outcomes;
   }
 
@@ -149,7 +149,7 @@ public final class Interpreter {
     }
   }
 
-  /** A request without its session. */
+  /** Carries out a request without its session. */
   private Outcome carryOut(LogPosition position, Request request, long now) {
     try {
       if (request instanceof Request.Write write) {
@@ -328,7 +328,7 @@ public final class Interpreter {
     return outcome;
   }
 
-  /* No commit of a user: whoever watches has seen it in the group that hands it over. */
+  /* No commit of a user: watchers have seen the commit in the group that hands it over. */
   private Outcome received(Request.Received received, long now) {
     for (Mutation mutation : received.mutations()) {
       Outcome refusal = handOvers.ofReceived(mutation.key(), received.move());

@@ -10,8 +10,8 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request may ask for at most. They are part of what a log means: every replica must refuse
- * the same requests, so they are no options.
+ * The limits of a request. They are part of the log's semantics: every replica must refuse the same
+ * requests, so they are no options.
  */
 public final class InterpreterLimits {
 
@@ -36,13 +36,16 @@ public final class InterpreterLimits {
   /** Longest time for which a prepared transaction may hold its locks, if it expires at all. */
   public static final long LOCK_MILLIS = 10 * 60_000L;
 
-  /** How far ahead a prepared transaction looks whether something expires that it has read. */
+  /** How far ahead a prepared transaction checks whether a value that it has read expires. */
   public static final long LIFE_MILLIS = 16_000;
 
   /** A transaction of two phases that began longer ago cannot be prepared any more. */
   public static final long TRANSACTION_AGE_MILLIS = 10 * 60_000L;
 
-  /** How long a finished transaction is remembered: longer than one that is prepared can be old. */
+  /**
+   * How long a finished transaction is remembered: longer than the greatest age of a prepared
+   * transaction.
+   */
   public static final long FINISHED_MILLIS = 2 * TRANSACTION_AGE_MILLIS;
 
   /** Most transactions that are prepared at the same time. */
@@ -60,7 +63,10 @@ public final class InterpreterLimits {
   /** Most keys and ranges of one reservation. */
   public static final int RESERVED_RANGES = 32;
 
-  /** A longer key is reserved together with all keys that begin with the same so many bytes. */
+  /**
+   * A longer key is reserved together with all keys that begin with the same bytes, up to this
+   * length.
+   */
   public static final int RESERVED_KEY_BYTES = 128;
 
   /** Most bytes of the catalog of routes. */
@@ -69,7 +75,10 @@ public final class InterpreterLimits {
   /** Most sessions that are open at the same time. */
   public static final int SESSIONS = 4_096;
 
-  /** How far a sequence may be above the lowest that is not acknowledged: what is remembered. */
+  /**
+   * How far a sequence may be above the lowest unacknowledged sequence: the window of remembered
+   * outcomes.
+   */
   public static final int SESSION_WINDOW = 8_192;
 
   /** Shortest time to live of a session. */

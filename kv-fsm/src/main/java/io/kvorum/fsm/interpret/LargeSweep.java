@@ -11,13 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. A large value can go once no read at or above the watermark sees its version:
- * it was overwritten, deleted by itself or with a prefix, or has expired. Plain writes must not pay for
- * that with a lookup, and a prefix delete names no keys, so nobody tells which values those are. They
- * are found by a walk over an index of all large versions. It is cheap beside what it is for: one
- * lookup for a value that was worth a stream. Replicas must delete the same records in the same entry,
- * so the walk goes on with each Watermark entry, a slice at a time, and a record says where it stopped.
- * What the store itself has collected makes no difference: a version that is gone was not visible.
+ * Implementation notes. A large value can be deleted once no read at or above the watermark sees
+ * its version: it was overwritten, deleted by itself or with a prefix, or has expired. Plain writes
+ * must not pay for that with a lookup, and a prefix delete names no keys, so no write reports which
+ * values those are. They are found by a walk over an index of all large versions. The walk is cheap
+ * beside the values that it serves: one lookup for a value that was worth a stream. Replicas must
+ * delete the same records in the same entry, so the walk goes on with each Watermark entry, a slice
+ * at a time, and a record says where it stopped. The store's own collection makes no difference: a
+ * version that is gone was not visible.
  */
 
 /**
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LargeSweep {
 
-  /** Most versions that one entry looks at. */
+  /** Most versions that one entry checks. */
   static final int SLICE = 64;
 
   private static final byte[] START = {};
@@ -46,7 +47,7 @@ final class LargeSweep {
    *
    * @param done the watermark at which the last walk that has ended began
    * @param target the watermark at which the present walk began; {@code done}: there is none
-   * @param next where in the index it goes on
+   * @param next where in the index the walk goes on
    */
   private record Progress(long done, long target, byte[] next) {
 
@@ -69,7 +70,10 @@ final class LargeSweep {
     }
   }
 
-  /** Goes on by a slice, or begins if the watermark has risen; called after it was raised. */
+  /**
+   * Goes on by a slice, or begins if the watermark has risen; called after the watermark was
+   * raised.
+   */
   void step() {
     long watermark = batch.minRetainedTs();
     Progress progress = Progress.of(batch.getRecord(RecordKeys.sweep()));

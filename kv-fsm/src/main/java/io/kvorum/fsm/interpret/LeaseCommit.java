@@ -82,7 +82,7 @@ final class LeaseCommit {
     return key == null ? null : attachment(key);
   }
 
-  /** The first ones of a range, in the order of their keys. */
+  /** The first attachments of a range, in the order of their keys. */
   List<Attachment> attachments(KeyRange keys, int limit) {
     return keys.isEmpty()
         ? List.of()

@@ -36,7 +36,7 @@ final class LeaseRecord {
     return expireAt == 0;
   }
 
-  /** Tells the owner the new state of an entry, in place of an earlier one. */
+  /** Tells the owner the new state of an entry, in place of an earlier notice. */
   void notice(StepResult state) {
     notices.put(state.entry(), new Notice(state, sequence + 1));
   }

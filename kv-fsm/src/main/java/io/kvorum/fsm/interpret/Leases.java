@@ -31,7 +31,7 @@ final class Leases {
 
   private static final int MOST_OWNER_BYTES = 1_024;
 
-  /** Clocks that agree differ by as much. */
+  /** Clocks that agree differ by up to this much. */
   private static final long SHORT_LEAP_MILLIS = 1_000;
 
   /** After any other result a notice stays: the reply may be lost, and the owner must hear. */
@@ -215,7 +215,7 @@ final class Leases {
     return Kind.DONE;
   }
 
-  /* For a value that the lease does not keep: it need not wait to expire. */
+  /* Withdraws a value that the lease does not keep, so that the value need not wait to expire. */
   private static Kind withdraw(LeaseCommit commit, LeaseStep.Withdraw step) {
     if (commit.attachment(step.key()) == null && hasValue(commit, step.key(), step.value())) {
       if (commit.isLocked(step.key())) {
@@ -278,7 +278,7 @@ final class Leases {
   }
 
   /**
-   * The time of the log leaps, while none passes for the owners: their leases end as much later.
+   * The time of the log leaps, while no time passes for the owners: their leases end as much later.
    */
   void leap(long from, long to) {
     long millis = LogTime.millisOf(to) - LogTime.millisOf(from);

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The histories that a store has been through, oldest first. Founding a group begins a history with
- * a random id. A restore or a recovery forks one: it keeps the commits of its parent up to some
- * point, and the parent may have had later ones.
+ * a random id. A restore or a recovery forks a history: the fork keeps the commits of its parent up
+ * to some point, and the parent may have had later commits.
  *
  * <p>The lineage is a state record, so each checkpoint and backup carries it. It is empty below
  * {@link Request#HISTORY_LEVEL}.
@@ -46,13 +46,14 @@ public record Lineage(List<History> histories) {
 
     /**
      * Whether a timestamp can only be of a group that existed before this one. Numbers that no
-     * clock has made, such as 0, mean the beginning. So does the one just below the first commit.
+     * clock has made, such as 0, mean the beginning. So does the timestamp just below the first
+     * commit.
      */
     public boolean isFoundedAfter(long ts) {
       return LogTime.millisOf(ts) > 0 && ts < foundedTs - 1;
     }
 
-    /** Whether a commit with this timestamp can only be one that the fork left behind. */
+    /** Whether a commit with this timestamp can only be a commit that the fork left behind. */
     public boolean leavesOut(long ts) {
       return isFork && ts > parentTs && ts < beginTs;
     }
@@ -131,7 +132,7 @@ public record Lineage(List<History> histories) {
   }
 
   /**
-   * Reads what {@link #encode} has written; null is the empty lineage.
+   * Reads the format of {@link #encode}; null is the empty lineage.
    *
    * @throws StoreCorruptException if the bytes are cut
    */

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. Seats and tickets are keys of the store, in the form of release 0.2. So a
- * guard is a plain read, a waiter is woken by a plain watch, and holders that still use transactions
- * exclude those of the log.
+ * guard is a plain read, a waiter is woken by a plain watch, and holders that still use
+ * transactions exclude the holders that the log manages.
  *
  * The queue is read from the attachments, which are ordered as the tickets are. A busy queue leaves
  * many deleted records, so each scan begins at the queueFrom of a seat. Only an unsettled lock is
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Gives the seats of locks to claims, in the order of their tickets, within one commit. */
 final class LockGrants {
 
-  /** How soon an unsettled lock is looked at again. */
+  /** How soon an unsettled lock is checked again. */
   static final long POLL_MILLIS = 200;
 
   private static final byte[] NOTHING = {};
@@ -58,7 +58,10 @@ final class LockGrants {
         : StepResult.waiting(claim.entry(), ticket.since());
   }
 
-  /** For a claim that the lease does not keep yet. It may have a seat or ticket of its own. */
+  /**
+   * Acquires for a claim that the lease does not keep yet. The claim may have a seat or ticket of
+   * its own.
+   */
   StepResult acquire(LeaseRecord lease, LeaseStep.Acquire step) {
     String lock = step.lock();
     List<Attachment> attached = commit.attachments(LockKeys.seats(lock), step.permits());
@@ -113,7 +116,7 @@ final class LockGrants {
     return StepResult.waiting(step.entry(), since);
   }
 
-  /** For a seat that the lease does not keep yet. */
+  /** Attaches a seat that the lease does not keep yet. */
   StepResult keep(LeaseRecord lease, LeaseStep.Keep step) {
     byte[] key = new SeatKey(step.lock(), step.seat()).encode();
     Seat seat = Seat.decode(commit.get(key));
@@ -128,7 +131,7 @@ final class LockGrants {
     return StepResult.held(step.entry(), step.seat(), commit.now());
   }
 
-  /** For a claim that the lease does not keep: its seat and ticket need not wait to expire. */
+  /** Releases a claim that the lease does not keep: its seat and ticket need not wait to expire. */
   StepResult release(LeaseStep.Release step) {
     List<byte[]> keys = new ArrayList<>();
     byte[] ticket = new Ticket(step.lock(), step.since(), step.entry()).encode();
@@ -194,7 +197,7 @@ final class LockGrants {
     return true;
   }
 
-  /* Gives all free seats to the queue; true if that is empty then. */
+  /* Gives all free seats to the queue; true if the queue is empty then. */
   private boolean serveQueue(String lock) {
     Attachment next = firstTicket(lock, 0);
     while (next != null) {
@@ -213,7 +216,7 @@ final class LockGrants {
     return RecordKeys.lock(RecordKeys.UNSETTLED_LOCK, new SeatKey(lock, 0).encode());
   }
 
-  /** Has the lock looked at soon, and again until each release serves its queue. */
+  /** Schedules a check of the lock soon, and again until each release serves its queue. */
   void unsettle(String lock) {
     byte[] record = unsettledKey(lock);
     if (batch.getRecord(record) == null) {
@@ -222,7 +225,7 @@ final class LockGrants {
     }
   }
 
-  /** Looks at an unsettled lock that is due. */
+  /** Checks an unsettled lock that is due. */
   void settle(byte[] record) {
     batch.deleteRecord(record);
     SeatKey key = SeatKey.decode(RecordKeys.userKeyOfLock(record));
@@ -267,7 +270,7 @@ final class LockGrants {
       return ownedBy(LockKeys.NO_OWNER);
     }
 
-    /** At most the time of this commit, whatever a user has written. */
+    /** At most the time of this commit, regardless of the bytes that a user has written. */
     long queueFrom() {
       return Math.min(commit.now(), all.stream().mapToLong(Seat::queueFrom).max().orElse(0));
     }

@@ -25,7 +25,7 @@ final class Locks {
   private final RaftBatch batch;
 
   /**
-   * All range locks, by the keys of their records: in the order of the store, so that the one that
+   * All range locks, by the keys of their records: in the order of the store, so that the lock that
    * is met first does not depend on when they were looked up. Null until they are asked for.
    */
   private @Nullable NavigableMap<byte[], KeyRange> ranges;
@@ -84,7 +84,7 @@ final class Locks {
 
   // ---- meeting -------------------------------------------------------------------------------
 
-  /** What a write of the key meets. */
+  /** The lock that a write of the key meets. */
   @Nullable Met onWrite(byte[] key) {
     Met met = onRead(key);
     if (met != null) {
@@ -102,18 +102,18 @@ final class Locks {
     return null;
   }
 
-  /** What a read of the key meets. */
+  /** The lock that a read of the key meets. */
   @Nullable Met onRead(byte[] key) {
     byte[] writer = batch.getRecord(RecordKeys.lock(RecordKeys.WRITE_LOCK, key));
     return writer == null ? null : new Met(key, RecordKeys.holder(writer, 0));
   }
 
-  /** What a read of the range meets. */
+  /** The lock that a read of the range meets. */
   @Nullable Met onReadRange(KeyRange range) {
     return range.isEmpty() ? null : first(RecordKeys.WRITE_LOCK, range);
   }
 
-  /** What a write of any key of the range meets, of those that exist or do not. */
+  /** The lock that a write of any key of the range meets, whether the key exists or not. */
   @Nullable Met onWriteRange(KeyRange range) {
     if (range.isEmpty()) {
       return null;

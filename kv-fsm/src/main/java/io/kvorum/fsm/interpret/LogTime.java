@@ -19,13 +19,15 @@ public final class LogTime {
     return ts >>> LOGICAL_BITS;
   }
 
-  /** The timestamp so many milliseconds after another; the last one there is, if it is behind. */
+  /**
+   * The timestamp the given milliseconds after another; the highest possible timestamp on overflow.
+   */
   public static long after(long ts, long millis) {
     long span = Math.min(millis, MAX_MILLIS) << LOGICAL_BITS;
     return ts > Long.MAX_VALUE - span ? Long.MAX_VALUE : ts + span;
   }
 
-  /** The timestamp so many milliseconds before another; 0 if there is none. */
+  /** The timestamp the given milliseconds before another; 0 if there is none. */
   public static long before(long ts, long millis) {
     return Math.max(0, ts - (Math.min(millis, MAX_MILLIS) << LOGICAL_BITS));
   }

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /*
  * Implementation notes. A record for each outcome would be written once and deleted once for each
  * write, on each replica, beside the few records of the data. One record for a run of sequences is
- * written once an entry, which holds many under load, and deleted once. It holds nothing below the
- * floor when it is written, so that a lone writer's holds one or two outcomes, and a run that is not
- * written any more keeps what it has until the floor has passed all of it.
+ * written once an entry, which holds many under load, and deleted once. A record holds nothing
+ * below the floor when it is written, so that a lone writer's record holds one or two outcomes, and
+ * a run that is not written any more keeps its outcomes until the floor has passed all of it.
  */
 
 /**
@@ -77,7 +77,7 @@ final class OutcomeTable {
     return known.computeIfAbsent(run, missing -> read(batch.getRecord(missing.key())));
   }
 
-  /** What the record of a run holds; some of it may be below the floor. */
+  /** The outcomes in the record of a run; some may be below the floor. */
   static NavigableMap<Long, Outcome.Duplicate> read(byte @Nullable [] record) {
     return record == null ? new TreeMap<>() : Outcomes.decode(record);
   }
@@ -120,7 +120,7 @@ final class OutcomeTable {
     long of(long session);
   }
 
-  /** Puts into the batch what has changed since the last time, without what is below the floors. */
+  /** Puts into the batch the changes since the last call, without the outcomes below the floors. */
   void write(Floors floors) {
     for (Run run : changed) {
       NavigableMap<Long, Outcome.Duplicate> outcomes = load(run);

@@ -5,8 +5,8 @@ import io.kvorum.fsm.wire.Outcome;
 
 /**
  * The refusals of a prepare by a group that has {@link InterpreterLimits#PREPARED_TRANSACTIONS}.
- * Unlike all others that are {@link Outcome.Invalid}, they pass by themselves. Sessions remember
- * their texts, which must be the same on replicas of each release: they never change.
+ * Unlike all other refusals that are {@link Outcome.Invalid}, these are transient. Sessions
+ * remember their texts, which must be the same on replicas of each release: they never change.
  */
 public final class PreparedLimit {
 

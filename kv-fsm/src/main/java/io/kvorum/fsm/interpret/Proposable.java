@@ -7,8 +7,8 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 
 /**
- * What a leader refuses to propose although a log that holds it is carried out: a restore or
- * version 0.1 writes it, and all replicas must make the same of one log.
+ * Requests that a leader refuses to propose, although they are applied if a log holds them: a
+ * restore or version 0.1 writes them, and all replicas must interpret one log alike.
  */
 public final class Proposable {
 
@@ -18,8 +18,8 @@ public final class Proposable {
    * Checks a command that is to be proposed.
    *
    * @throws InvalidArgumentException if it prepares a transaction that has read and written
-   *     nothing: no lock of it would ever be met, so nobody but its owner could end it. Also if it
-   *     forks the history of a running group
+   *     nothing: no lock of that transaction would ever be met, so only its owner could end it.
+   *     Also if the command forks the history of a running group
    */
   public static void check(Command command) {
     for (Request request : command.requests()) {

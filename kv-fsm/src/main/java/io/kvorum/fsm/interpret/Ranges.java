@@ -19,7 +19,7 @@ final class Ranges {
     return !range.isEmpty() && (end == null || Arrays.compareUnsigned(end, FIRST_KEY) > 0);
   }
 
-  /** The keys with the prefix and without the excluded one, as ranges. */
+  /** The keys with the prefix and without the excluded prefix, as ranges. */
   static List<KeyRange> ofPrefix(byte[] prefix, byte @Nullable [] excluded) {
     KeyRange all = KeyRange.prefix(prefix);
     if (excluded == null) {

@@ -126,7 +126,7 @@ final class RecordKeys {
     return ByteBuffer.allocate(1 + Long.BYTES).put(SESSION).putLong(session).array();
   }
 
-  /** What a session remembers of a run of sequences, see {@link OutcomeTable}. */
+  /** The key of a session's outcomes for a run of sequences, see {@link OutcomeTable}. */
   static byte[] outcomes(long session, long run) {
     return ByteBuffer.allocate(1 + ID_BYTES).put(OUTCOMES).putLong(session).putLong(run).array();
   }
@@ -159,7 +159,7 @@ final class RecordKeys {
 
   // ---- commits -------------------------------------------------------------------------------
 
-  /** What was changed by commits, of which this is the last. */
+  /** The key of the commit record that ends with this timestamp. */
   static byte[] commits(long highestTs) {
     return ByteBuffer.allocate(1 + Long.BYTES).put(COMMITS).putLong(highestTs).array();
   }
@@ -207,7 +207,7 @@ final class RecordKeys {
 
   // ---- due -----------------------------------------------------------------------------------
 
-  /** A record to look at once time has come to {@code dueTs}. */
+  /** The key of a due record, to be checked once time has reached {@code dueTs}. */
   static byte[] due(long dueTs, byte[] record) {
     return ByteBuffer.allocate(1 + Long.BYTES + record.length)
         .put(DUE)

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Which keys a commit has changed, as a store remembers it until the watermark reaches the commit.
  * The values stand in the store, at {@link #commitTs}.
  *
- * @param changes in the order of the writes; of several with one key the last one counts
+ * @param changes in the order of the writes; of several with one key the last change counts
  */
 public record RecordedCommit(long commitTs, List<Change> changes) {
 
@@ -21,7 +21,7 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
     changes = List.copyOf(changes);
   }
 
-  /** One change. The arrays are the taker's. */
+  /** One change. The arrays belong to the caller. */
   public sealed interface Change {
 
     /**
@@ -34,14 +34,14 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
     /** A tombstone was written, or a value that had expired already. */
     record Deleted(byte[] key) implements Change {}
 
-    /** All live keys with the prefix, and without the excluded one, were deleted. */
+    /** All live keys with the prefix, and without the excluded prefix, were deleted. */
     record PrefixDeleted(byte[] prefix, byte @Nullable [] excluded) implements Change {}
   }
 
   /**
    * Some commits.
    *
-   * @param isLast whether they are all there are
+   * @param isLast whether no more commits follow
    * @param longest bytes of the longest record they stood in
    */
   public record Page(List<RecordedCommit> commits, boolean isLast, long longest) {
@@ -62,10 +62,11 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
 
   /**
    * The next commits above a timestamp, in order, all from one point in time. Any thread. Commits
-   * at or below the watermark may be missing: whoever needs to know asks for it afterwards.
+   * at or below the watermark may be missing: a caller that needs to know reads the watermark
+   * afterwards.
    *
-   * @param maxRecords how many records to read, 1 or more; one holds the commits of a log entry, or
-   *     some 64 KiB of them
+   * @param maxRecords how many records to read, 1 or more; one record holds the commits of a log
+   *     entry, or some 64 KiB of them
    * @throws io.kvorum.api.StoreCorruptException if a record cannot be read
    */
   public static Page above(StoreReader store, long timestamp, int maxRecords) {

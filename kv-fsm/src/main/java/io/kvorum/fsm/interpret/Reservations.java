@@ -20,11 +20,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Locks do not queue: a request that meets one is refused, and is sent again.
- * So a stream of others could pass it for ever. A reservation is its place in the queue. All of them
- * share one record, because they are few and short-lived: a batch reads it once, and no scan walks
- * over deleted ones. They go by the clock hints, because the time of the log stands still after a clock was
- * set back.
+ * Implementation notes. Locks do not queue: a request that meets a lock is refused, and is sent
+ * again. So a stream of other requests could pass it for ever. A reservation is its place in the
+ * queue. All reservations share one record, because they are few and short-lived: a batch reads it
+ * once, and no scan walks over deleted reservations. They go by the clock hints, because the time
+ * of the log stands still after a clock was set back.
  */
 
 /**
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Reservations {
 
-  /** The age of a waiting write that is no transaction: older than all of them. */
+  /** The age of a waiting write that is no transaction: older than all transactions. */
   private static final long PLAIN = 0;
 
   private static final Comparator<Reservation> OLDEST_FIRST =
@@ -67,7 +67,7 @@ final class Reservations {
   /**
    * The refusal of a transaction by an older reservation; null if it meets none.
    *
-   * @param takesLocks whether it is to stay prepared
+   * @param takesLocks whether the transaction is to stay prepared
    */
   Outcome.@Nullable Locked meet(TransactionRequest transaction, boolean takesLocks) {
     drop(this::hasEnded);
@@ -100,8 +100,8 @@ final class Reservations {
   }
 
   /**
-   * Makes or renews the reservation of a transaction, if it asks for one. Of too many keys it gets
-   * first those that it was refused for.
+   * Makes or renews the reservation of a transaction, if it asks for one. If there are too many
+   * keys, the keys for which the transaction was refused come first.
    *
    * @param refused the key of this request's refusal; null if there is none
    */
@@ -160,7 +160,7 @@ final class Reservations {
     }
   }
 
-  /** The same for the keys of mutations. */
+  /** A write of the keys of these mutations has met no lock. */
   void passed(List<Mutation> mutations) {
     for (int i = 0; i < mutations.size() && !isEmpty(); i++) {
       passed(KeyRange.only(mutations.get(i).key()));
@@ -239,7 +239,7 @@ final class Reservations {
     return all;
   }
 
-  /* At the limit the youngest one goes. */
+  /* At the limit the youngest reservation is dropped. */
   private void replace(Predicate<Reservation> earlier, long since, List<Wanted> wanted) {
     Reservation next = new Reservation(since, hint, wanted);
     write(

@@ -14,9 +14,10 @@ import java.util.TreeMap;
 
 /*
  * Implementation notes. The first entry after an outage would take the time of the log past the
- * expiry of the sessions, and no request revives an expired one. So this command is stamped with the
- * time at which the log stopped. It walks to the present in steps that are shorter than a session's
- * time to live, and renews the session at each step. Every release carries these requests out alike.
+ * expiry of the sessions, and no request revives an expired session. So this command is stamped
+ * with the time at which the log stopped. It walks to the present in steps that are shorter than a
+ * session's time to live, and renews the session at each step. Every release carries these requests
+ * out alike.
  *
  * The first command of a term begins the grace of the leases, which would be over at the end of the
  * walk. So then the steps are leaps, during which leases stand still.
@@ -54,7 +55,7 @@ public final class SessionRenewal {
 
   /**
    * The command, with the clock hint that it must keep; empty if no session needs it. If it has no
-   * room for all sessions, those that expire last come first.
+   * room for all sessions, the sessions that expire last come first.
    *
    * @param term of the leader that proposes it
    */

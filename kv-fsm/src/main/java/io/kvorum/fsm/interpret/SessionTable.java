@@ -50,7 +50,8 @@ final class SessionTable {
   }
 
   /**
-   * The session that expires first, of equal ones the oldest. Reads them all; there must be one.
+   * The session that expires first, the oldest if several are equal. Reads all sessions; at least
+   * one must exist.
    */
   long nextToExpire() {
     write();
@@ -67,7 +68,7 @@ final class SessionTable {
     return first;
   }
 
-  /** Puts into the batch what has changed since the last time. */
+  /** Puts into the batch the changes since the last call. */
   void write() {
     changed.forEach(
         (session, state) -> batch.putRecord(RecordKeys.session(session), state.encode()));

@@ -11,10 +11,10 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Exactly once: what became of the last requests of each session. */
+/** Exactly once: the outcomes of the last requests of each session. */
 final class Sessions {
 
-  /** From this feature level on, the sessions of killed clients cannot keep a new one out. */
+  /** From this feature level on, the sessions of killed clients cannot keep a new session out. */
   private static final int EVICTION_LEVEL = 3;
 
   private final RaftBatch batch;
@@ -109,7 +109,7 @@ final class Sessions {
     return outcome;
   }
 
-  /** Ends a session that has expired; asks again for one that was prolonged. */
+  /** Ends a session that has expired; schedules another check of a session that was prolonged. */
   void due(long session, long now) {
     SessionState state = stateAt(session, now);
     if (state != null) {
@@ -117,13 +117,13 @@ final class Sessions {
     }
   }
 
-  /** Puts into the batch what an entry has changed of the sessions themselves. */
+  /** Puts into the batch an entry's changes to the sessions themselves. */
   void write() {
     outcomes.write(session -> Objects.requireNonNull(table.get(session)).floor());
     table.write();
   }
 
-  /** What is known of a session; one that has expired is removed here and now. */
+  /** The state of a session; a session that has expired is removed here and now. */
   private @Nullable SessionState stateAt(long session, long now) {
     SessionState state = table.get(session);
     if (state != null && state.expireAt() <= now) {

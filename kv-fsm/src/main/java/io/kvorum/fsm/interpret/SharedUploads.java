@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Large values that several versions share. The upload of one stays until nobody refers to it: a
- * record counts the versions and prepared transactions that refer to it besides one.
+ * Large values that several versions share. The upload of such a value stays until no reference is
+ * left: a record counts the versions and prepared transactions that refer to it besides one.
  */
 final class SharedUploads {
 
@@ -28,7 +28,10 @@ final class SharedUploads {
     this.commits = commits;
   }
 
-  /** Refuses copies of what is not there; a transaction that has read it makes none. */
+  /**
+   * Refuses copies of a value that does not exist; a transaction that has read the value makes no
+   * such copy.
+   */
   void check(TransactionRequest transaction) {
     if (transaction.copies().isEmpty()) {
       return;
@@ -56,7 +59,7 @@ final class SharedUploads {
     return writes;
   }
 
-  /** The transaction refers to what it copies from now on. */
+  /** The transaction refers to the values that it copies from now on. */
   void keep(TransactionRequest transaction) {
     for (LargeCopy copy : transaction.copies()) {
       long upload = copy.value().id();
@@ -64,12 +67,14 @@ final class SharedUploads {
     }
   }
 
-  /** It will not write what it has kept. */
+  /** The transaction will not write the copies that it has kept. */
   void giveUp(TransactionRequest transaction) {
     transaction.copies().forEach(copy -> release(copy.value().id()));
   }
 
-  /** One version fewer, or one copy that was never written; the bytes go with the last one. */
+  /**
+   * One version fewer, or one copy that was never written; the bytes go with the last reference.
+   */
   void release(long upload) {
     long more = more(upload);
     if (more > 0) {
@@ -119,7 +124,7 @@ final class SharedUploads {
               .filter(mutation -> !copies.containsKey(ByteBuffer.wrap(mutation.key())))
               .toList();
     }
-    // Nothing that it has read has changed: the start is the commit itself.
+    // Nothing that the transaction has read has changed: the start is the commit itself.
     batch.applyMutationsRaft(plain, List.of(), now, now);
     if (!transaction.mutations().isEmpty()) {
       commits.written(transaction.mutations(), now);

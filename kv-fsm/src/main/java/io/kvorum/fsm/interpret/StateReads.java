@@ -17,8 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica can tell of sessions and transactions, as far as it has applied the log: whoever
- * wants an answer that holds for the group confirms first that the replica has caught up. Any
+ * Reads the state of sessions and transactions, as far as a replica has applied the log. A caller
+ * that wants an answer that holds for the group confirms first that the replica has caught up. Any
  * thread.
  */
 public final class StateReads {
@@ -26,14 +26,15 @@ public final class StateReads {
   private StateReads() {}
 
   /**
-   * What a request of a session would be answered if it were sent again.
+   * The answer that a request of a session would get if it were sent again.
    *
    * @return {@link Outcome.Duplicate} with its outcome; {@link Outcome.SessionUnknown} or {@link
-   *     Outcome.SequenceForgotten} when that is not remembered; null when it was not carried out so
-   *     far, and still can be
+   *     Outcome.SequenceForgotten} when that is not remembered; null when the request was not
+   *     carried out so far, and still can be
    */
   public static @Nullable Outcome outcomeOf(StoreReader store, long session, long sequence) {
-    // In this order: what was not carried out when the first is read, is not below the floor then.
+    // In this order: a sequence that was not carried out when the first record is read is not below
+    // the floor then.
     byte[] outcomes = store.getRecord(OutcomeTable.keyOf(session, sequence));
     byte[] record = store.getRecord(RecordKeys.session(session));
     SessionState state = record == null ? null : SessionState.decode(record);
@@ -55,8 +56,8 @@ public final class StateReads {
   }
 
   /**
-   * Whether large values may be found, by an entry that asks for the watermark that is in force
-   * already, that no read can see any more.
+   * Whether an entry that repeats the watermark in force may find large values that no read can see
+   * any more.
    */
   public static boolean isSweepDue(StoreReader store) {
     long watermark = store.minRetainedTs();
@@ -78,7 +79,7 @@ public final class StateReads {
    * The transactions of two phases, from one point in time.
    *
    * @param prepared how many have not ended
-   * @param lastCommitTs of the one that has committed last; 0: none has
+   * @param lastCommitTs of the transaction that has committed last; 0: none has
    * @param holdingsTs changes with the {@link #held holdings}; 0: there are none
    */
   public record TwoPhases(int prepared, long lastCommitTs, long holdingsTs) {}
@@ -96,7 +97,7 @@ public final class StateReads {
         && !store.scanRecords(RecordKeys.all(RecordKeys.LEASE), 1).isEmpty();
   }
 
-  /** How the transactions of two phases are. */
+  /** The state of the two-phase transactions. */
   public static TwoPhases twoPhases(StoreReader store) {
     byte[] totals = store.getRecord(RecordKeys.totals());
     return totals == null
@@ -106,18 +107,18 @@ public final class StateReads {
   }
 
   /**
-   * What the group holds of a store over several groups.
+   * The group's holdings in a store over several groups.
    *
    * @param stamp {@link TwoPhases#holdingsTs} of the same point in time
    * @param holdings empty: the group is no part of such a store
    */
   public record Held(long stamp, Optional<Holdings> holdings) {}
 
-  /** What the group holds now. */
+  /** The group's current holdings. */
   public static Held held(StoreReader store) {
     long stamp = 0;
     Optional<Holdings> holdings = Optional.empty();
-    // One read: between two of them the holdings may change, or another replica may answer.
+    // One read: between two reads the holdings may change, or another replica may answer.
     try (RecordCursor records = store.openRecords(RecordKeys.totalsToHoldings())) {
       while (records.next()) {
         if (Arrays.equals(records.key(), RecordKeys.totals())) {
@@ -166,7 +167,8 @@ public final class StateReads {
   }
 
   /**
-   * Up to so many transactions that this group decides, and whose participants may not know how.
+   * Up to the given number of transactions that this group decides, and whose participants may not
+   * know the decision.
    */
   public static List<TransactionId> unsettled(StoreReader store, int limit) {
     return store.scanRecords(RecordKeys.all(RecordKeys.UNSETTLED), limit).stream()
@@ -200,7 +202,7 @@ public final class StateReads {
                     Arrays.copyOfRange(record, Long.BYTES, record.length)));
   }
 
-  /** What is known of a transaction of two phases; empty: nothing, or nothing any more. */
+  /** The state of a two-phase transaction; empty if it is unknown or forgotten. */
   public static Optional<TransactionState> transaction(StoreReader store, TransactionId id) {
     return Optional.ofNullable(store.getRecord(RecordKeys.transaction(id)))
         .map(TransactionState::decode);

@@ -7,21 +7,21 @@ import java.util.Arrays;
 
 /**
  * How many sessions, transactions of two phases, open uploads and leases there are, and when
- * something is due next: what tells a plain write, with one lookup for a whole group of entries,
- * that it has nothing to look for.
+ * something is due next. With one lookup for a whole batch of entries, these totals show that a
+ * plain write has nothing to check.
  */
 final class Totals {
 
-  /** As version 0.1 writes it. */
+  /** The record's length in version 0.1. */
   private static final int FIRST_BYTES = 3 * Integer.BYTES + Long.BYTES;
 
-  /** As it is before ranges are handed over. */
+  /** The record's length before ranges are handed over. */
   private static final int SECOND_BYTES = FIRST_BYTES + Integer.BYTES + Long.BYTES;
 
-  /** As it is without leases. */
+  /** The record's length without leases. */
   private static final int THIRD_BYTES = SECOND_BYTES + Long.BYTES;
 
-  /** As it is without a ceiling. */
+  /** The record's length without a ceiling. */
   private static final int FOURTH_BYTES = THIRD_BYTES + Integer.BYTES + 2 * Long.BYTES;
 
   private final RaftBatch batch;
@@ -74,7 +74,9 @@ final class Totals {
     return uploads;
   }
 
-  /** Transactions that this group decides, and whose participants may not have heard how. */
+  /**
+   * Transactions that this group decides, and whose participants may not have heard the decision.
+   */
   int unsettled() {
     return unsettled;
   }

@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions of two phases: what is known of each, and what ends them. A prepared one whose
- * time has come is aborted by whoever meets it first: the requests that ask for it, those that meet
- * one of its locks, and {@link DueRecords}.
+ * The transactions of two phases: the state of each, and how they end. A prepared transaction that
+ * has expired is aborted by the first code that meets it: a request that names it, a request that
+ * meets one of its locks, or {@link DueRecords}.
  */
 final class Transactions {
 
@@ -45,11 +45,14 @@ final class Transactions {
 
   // ---- requests ------------------------------------------------------------------------------
 
-  /** What a prepare ends with because of what the transaction is already; null: it is new. */
+  /**
+   * The outcome of a prepare that follows from the transaction's existing state; null for a new
+   * transaction.
+   */
   @Nullable Outcome known(Request.Prepare prepare, long now) {
     TransactionState state = stateAt(prepare.id(), now);
     if (state instanceof TransactionState.Prepared prepared) {
-      // Only the results of its updates are kept, so one with updates cannot be compared.
+      // Only the results of updates are kept, so a prepare with updates cannot be compared.
       return !prepare.transaction().updates().isEmpty() || prepared.prepare().equals(prepare)
           ? new Outcome.Prepared(prepared.preparedTs(), prepared.lifeMillis())
           : new Outcome.Invalid(
@@ -134,7 +137,10 @@ final class Transactions {
     return new Outcome.Aborted(now);
   }
 
-  /** From now on the ends of the transactions are remembered for as long as any other's. */
+  /**
+   * From now on the ends of the transactions are remembered for as long as those of any other
+   * transaction.
+   */
   Outcome settled(List<TransactionId> ids, long now) {
     for (TransactionId id : ids) {
       if (stateAt(id, now) instanceof TransactionState.Ended ended
@@ -178,8 +184,8 @@ final class Transactions {
   }
 
   /**
-   * What is known of a transaction. Time has its effect here: one that has expired is aborted, as
-   * of its expiry, and one that was finished long ago is forgotten.
+   * The state of a transaction. Time has its effect here: a transaction that has expired is
+   * aborted, as of its expiry, and a transaction that was finished long ago is forgotten.
    */
   private @Nullable TransactionState stateAt(TransactionId id, long now) {
     byte[] record = batch.getRecord(RecordKeys.transaction(id));
@@ -222,8 +228,8 @@ final class Transactions {
   }
 
   /*
-   * One that is committed is remembered until its participants know that, however long it takes. A participant
-   * that finds nothing knows that it was aborted.
+   * A committed transaction is remembered until its participants know of the commit, however long
+   * that takes. A participant that finds nothing knows that the transaction was aborted.
    */
   private void remember(TransactionId id, TransactionState.Ended end) {
     put(id, end);

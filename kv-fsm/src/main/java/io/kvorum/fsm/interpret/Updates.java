@@ -81,7 +81,7 @@ final class Updates {
 
   /**
    * The same transaction, as if it had read the keys of its updates just now and written the
-   * results. It must have passed every check, so all that it has read still holds.
+   * results. It must have passed every check, so all its reads are still valid.
    */
   TransactionRequest resolve(TransactionRequest transaction, long now) {
     if (transaction.updates().isEmpty()) {
@@ -100,7 +100,7 @@ final class Updates {
         .with(transaction.priority());
   }
 
-  /* Null: it is a large value. */
+  /* The stored value as a mutation; null for a large value. */
   private @Nullable Mutation stored(byte[] key, long now) {
     if (batch.largeAt(key, now) != null) {
       return null;

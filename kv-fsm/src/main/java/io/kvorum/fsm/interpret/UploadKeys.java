@@ -35,7 +35,7 @@ record UploadKeys(byte space, String piece) {
         .array();
   }
 
-  /** All of them. */
+  /** All records of an upload. */
   KeyRange all(long upload) {
     return KeyRange.of(upload(upload), upload(upload + 1)); // unsigned: behind the highest as well
   }

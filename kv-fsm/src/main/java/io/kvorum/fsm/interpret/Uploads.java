@@ -53,7 +53,7 @@ final class Uploads {
   }
 
   /**
-   * What a request adds to an upload.
+   * The pieces that a request adds to an upload.
    *
    * @param first the number of the first piece
    * @param pieces chunks, or references to parts
@@ -76,7 +76,9 @@ final class Uploads {
     return add(request.upload(), chunks, request.idleMillis(), now);
   }
 
-  /** Adds references to bytes that are kept beside the log; none to begin, or to prolong it. */
+  /**
+   * Adds references to bytes that are kept beside the log; none to begin, or to prolong the upload.
+   */
   Outcome addParts(long upload, long first, List<Blob> parts, long idleMillis, long now) {
     checkIdle(idleMillis);
     List<byte[]> references = parts.stream().map(Blob::encode).toList();
@@ -127,7 +129,7 @@ final class Uploads {
     return new Outcome.Committed(now);
   }
 
-  /** What was sent before must be what is there; then it is no harm. */
+  /** A repeated piece must equal the stored piece; then the repetition does no harm. */
   private void checkRepeated(long upload, Added added, UploadState state) {
     UploadKeys keys = added.keys();
     for (int i = 0; i < added.pieces().size() && added.first() + i < state.chunks(); i++) {
@@ -166,7 +168,7 @@ final class Uploads {
       return new Outcome.UploadUnknown();
     }
     checkComplete(keys, state, finish.chunks(), finish.length(), finish.checksum());
-    // For locks and for whoever watches it is a write of the key like any other.
+    // For locks and for watches the finish is a write of the key like any other.
     Mutation.Put put =
         new Mutation.Put(finish.key(), NO_BYTES, finish.expireAt(), finish.timeToLiveMillis());
     List<Mutation> write = List.of(put);
@@ -291,7 +293,7 @@ final class Uploads {
     return new Outcome.Committed(now);
   }
 
-  /** Gives up an upload that makes no progress; asks again for one that does. */
+  /** Gives up an upload that makes no progress; schedules another check of an upload that does. */
   void due(long upload, long now) {
     UploadKeys keys = keysOf(upload);
     UploadState state = openAt(keys, upload, now);
@@ -305,7 +307,7 @@ final class Uploads {
     return hasParts ? UploadKeys.PARTS : UploadKeys.CHUNKS;
   }
 
-  /** What is known of an upload that is not finished; one that has expired goes here and now. */
+  /** The state of an unfinished upload; an expired upload is removed here and now. */
   private @Nullable UploadState openAt(UploadKeys keys, long upload, long now) {
     byte[] record = batch.getRecord(keys.upload(upload));
     UploadState state = record == null ? null : UploadState.decode(record);

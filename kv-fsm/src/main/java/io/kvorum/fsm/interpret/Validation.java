@@ -11,7 +11,7 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Whether what is asked for may happen now: conflicts, locks and reservations. */
+/** Checks whether a request may take effect now: conflicts, locks and reservations. */
 final class Validation {
 
   private final RaftBatch batch;
@@ -59,19 +59,19 @@ final class Validation {
     return false;
   }
 
-  /* Behind a lock that is stuck, a reservation would only keep others from further keys. */
+  /* Behind a lock that is stuck, a reservation would only keep other requests from further keys. */
   private void waits(KeyRange keys, Outcome.Locked locked, long now) {
     if (!transactions.isStuck(locked.holder(), now)) {
       reservations.reserve(keys);
     }
   }
 
-  /** The refusal of a write to any key of the range; null: it may happen. */
+  /** The refusal of a write to any key of the range; null: the write may happen. */
   @Nullable Outcome ofWriteRange(KeyRange range, long now) {
     return transactions.lockMet(() -> locks.onWriteRange(range), now);
   }
 
-  /** The refusal of a prefix delete; null: it may happen. */
+  /** The refusal of a prefix delete; null: the delete may happen. */
   @Nullable Outcome ofDeletePrefix(byte[] prefix, byte @Nullable [] excluded, long now) {
     for (KeyRange range : Ranges.ofPrefix(prefix, excluded)) {
       if (totals.prepared() > 0 && ofWriteRange(range, now) instanceof Outcome.Locked locked) {
@@ -87,7 +87,8 @@ final class Validation {
    * The refusal of a transaction that would take effect now; null: everything it has read is as it
    * was at its start, and will stay so for as long as it takes.
    *
-   * @param takesLocks whether it is to stay prepared; if not, it commits with this request
+   * @param takesLocks whether the transaction is to stay prepared; if not, it commits with this
+   *     request
    */
   @Nullable Outcome ofTransaction(TransactionRequest transaction, boolean takesLocks, long now) {
     InterpreterLimits.check(transaction);
@@ -105,7 +106,7 @@ final class Validation {
     }
     Outcome refusal = conflict(transaction, now);
     if (refusal != null) {
-      batch.advanceTo(now); // or the next start would find live what has expired by now
+      batch.advanceTo(now); // or the next start would find expired values alive
     } else if (totals.prepared() > 0) {
       refusal = lockOn(transaction, now);
     }
@@ -127,8 +128,8 @@ final class Validation {
   }
 
   /**
-   * For how long, at least, nothing expires that a transaction has read, which has just passed
-   * every check: half of the time that is left of it, or more.
+   * For how long, at least, no value that a transaction has read expires. The transaction has just
+   * passed every check. The result is half of the remaining time or more.
    */
   long lifeMillis(TransactionRequest transaction, long now) {
     long millis = InterpreterLimits.LIFE_MILLIS;

@@ -2,35 +2,37 @@
 /**
  * What the commands of the log do. This text is the specification; {@code docs/design} says why.
  *
- * <p><b>Time.</b> The log makes it. Each request has a time, {@code max(lastCommitTs + 1, clock
- * hint of its entry)}, and one that is carried out commits at it. After an entry {@code
- * lastCommitTs} is at least its hint, whatever became of its requests. A time to live begins with
- * the commit, so a prepared transaction's with {@code Commit}. Expiries of values, locks and
- * sessions are judged by the time of the request that meets them, never by a clock. {@code Clock}
- * lets time pass in a log that is idle; {@code Watermark} raises the lowest timestamp that can be
- * read, at most to {@code lastCommitTs}, on all replicas alike.
+ * <p><b>Time.</b> The log makes the time. Each request has a time, {@code max(lastCommitTs + 1,
+ * clock hint of its entry)}, and a request that is carried out commits at that time. After an entry
+ * {@code lastCommitTs} is at least the entry's hint, regardless of the outcomes of its requests. A
+ * time to live begins with the commit, so in a prepared transaction it begins with {@code Commit}.
+ * Expiries of values, locks and sessions are judged by the time of the request that meets them,
+ * never by a clock. {@code Clock} lets time pass in a log that is idle; {@code Watermark} raises
+ * the lowest timestamp that can be read, at most to {@code lastCommitTs}, on all replicas alike.
  *
- * <p>From level 3 on a {@code Clock} may <i>follow</i> another group of the store. It brings the
- * log to exactly its timestamp, and changes nothing if the log is there. The hint of an entry with
- * no other request is not above that timestamp, so such an entry looks at nothing that is due, and
- * is not the first command of a term. One that <i>leaps</i> may be far ahead of the leader's clock.
- * Leases end later by a leap of more than a second; everything else expires as the new time says.
+ * <p>From level 3 on a {@code Clock} may <i>follow</i> another group of the store. Such a request
+ * brings the log to exactly its timestamp, and changes nothing if the log is there. The hint of an
+ * entry with no other request is not above that timestamp, so such an entry handles no due record,
+ * and is not the first command of a term. A {@code Clock} that <i>leaps</i> may be far ahead of the
+ * leader's clock. Leases end later by a leap of more than a second; everything else expires as the
+ * new time says.
  *
  * <p>A {@code Clock} may also set a {@link io.kvorum.fsm.interpret.Ceiling}. A hint of another term
- * counts as above it, unless it is 0 or its entry only follows. A plain {@code Clock} ends it.
+ * counts as above the ceiling, unless the hint is 0 or its entry only follows. A plain {@code
+ * Clock} ends the ceiling.
  *
  * <p><b>Conflicts.</b> {@code OnePhase} and {@code Prepare} are refused with {@code Conflict} if a
  * key that they write or have read, or any key of a range that they have read, has a version above
- * their start timestamp; tombstones count, so inserts, deletes and prefix deletes are found. So
- * they are if a value that they have read there, by its key or in a range, has expired by their
- * time, which then passes, so that the next start finds it gone. The start timestamp is one that
- * could be read when the transaction read; one below the watermark is {@code StartTooOld}. {@code
- * Write} and {@code DeletePrefix} check no versions.
+ * their start timestamp; tombstones count, so inserts, deletes and prefix deletes are found. They
+ * are also refused if a value that they have read there, by its key or in a range, has expired by
+ * their time, which then passes, so that the next start finds the value gone. The start timestamp
+ * is a timestamp that could be read when the transaction read; a start below the watermark is
+ * {@code StartTooOld}. {@code Write} and {@code DeletePrefix} check no versions.
  *
  * <p><b>Updates.</b> {@link io.kvorum.api.Update#applyTo} turns an update into a mutation, from the
  * value that its key has at the time of the request. Updates check no versions; for locks and
  * holdings they are writes. A {@code Write} with updates is {@code Updated}, with the resulting
- * numbers. If a condition does not hold or a value is large, it is {@code Unmet}: nothing is
+ * numbers. If a condition does not hold or a value is large, the write is {@code Unmet}: nothing is
  * written, and its time passes, so a read there sees the value that was found. An overflow, a value
  * that is no number, and a key with both a mutation and an update are {@code Invalid}. A
  * transaction carries updates of numbers only. {@code Prepare} computes their results, and from
@@ -45,7 +47,8 @@
  * io.kvorum.fsm.wire.TransactionRequest#BLIND}. It meets locks, but no conflict.
  *
  * <p><b>Locks.</b> A prepared transaction holds a lock on each key it writes, on each key it has
- * read, and on each range it has read. Until it ends, the others are refused with {@code Locked}:
+ * read, and on each range it has read. Until it ends, other requests are refused with {@code
+ * Locked}:
  *
  * <pre>
  *   meets                        a write lock   a read lock   a range lock
@@ -54,9 +57,9 @@
  *   a prefix delete that covers  refused        refused       refused, if any key lies in both
  * </pre>
  *
- * So what it has read stays as it was, what it writes stays free, and {@code Commit} cannot be
- * refused: it writes at its own time. A read at a timestamp needs to look at no lock, because a
- * commit that comes later is above everything that could be read.
+ * So the keys that the transaction has read stay unchanged, the keys that it writes stay free, and
+ * {@code Commit} cannot be refused: it writes at its own time. A read at a timestamp needs to check
+ * no lock, because a commit that comes later is above everything that could be read.
  *
  * <p><b>Reservations.</b> From level 3 on, a group with holdings keeps keys for the requests that
  * wait for them. A reservation refuses a transaction with {@code Locked}, in the place of any
@@ -69,42 +72,45 @@
  *   <li>A write that is no transaction reserves the key or prefix for which it meets a lock, unless
  *       the lock is {@link io.kvorum.fsm.interpret.InterpreterLimits#STUCK_MILLIS} old. No {@code
  *       Prepare} takes a new lock there until such a write has passed.
- *   <li>A transaction whose priority asks for it reserves what it reads and writes, whether it is
- *       refused or prepared. A younger transaction writes none of these keys, and takes no lock on
- *       those that the older one writes. The commit of the older one ends that, and so does an
- *       {@code Abort} of the reservation. The abort of one of its runs does not.
+ *   <li>A transaction whose priority asks for a reservation reserves the keys that it reads and
+ *       writes, whether it is refused or prepared. A younger transaction writes none of these keys,
+ *       and takes no lock on the keys that the older transaction writes. The commit of the older
+ *       transaction ends the reservation, and so does an {@code Abort} of the reservation. The
+ *       abort of one of its runs does not.
  * </ul>
  *
  * <p><b>Ends.</b> {@code Commit} and {@code Abort} may be repeated and then say {@code
  * AlreadyCommitted} or {@code AlreadyAborted}, as does a {@code Prepare} that comes too late. A
- * {@code Commit} without a {@code Prepare} is {@code NotPrepared}. An {@code Abort} without one
- * leaves a rollback record, which refuses the {@code Prepare} that may still be under way. Locks
- * with a time to live expire by aborting their transaction. What has ended is remembered for {@link
- * io.kvorum.fsm.interpret.InterpreterLimits#FINISHED_MILLIS}; a {@code Prepare} of a transaction
- * that began longer ago than {@link
- * io.kvorum.fsm.interpret.InterpreterLimits#TRANSACTION_AGE_MILLIS} is {@code StartTooOld}, so none
- * can outlive the record that would refuse it.
+ * {@code Commit} without a {@code Prepare} is {@code NotPrepared}. An {@code Abort} without a
+ * {@code Prepare} leaves a rollback record, which refuses the {@code Prepare} that may still be
+ * under way. Locks with a time to live expire by aborting their transaction. An ended transaction
+ * is remembered for {@link io.kvorum.fsm.interpret.InterpreterLimits#FINISHED_MILLIS}; a {@code
+ * Prepare} of a transaction that began longer ago than {@link
+ * io.kvorum.fsm.interpret.InterpreterLimits#TRANSACTION_AGE_MILLIS} is {@code StartTooOld}, so no
+ * {@code Prepare} can outlive the record that would refuse it.
  *
  * <p><b>Several groups.</b> A transaction may have parts in several groups, each with a log of its
  * own. The group in its id decides: its {@code Commit} or {@code Abort} is the end of the whole
  * transaction, and the other groups, the participants, do the same afterwards. The {@code Prepare}
  * of the deciding group names the participants. Its commit is then remembered without a limit in
  * time, until {@code Settled} says that all of them have heard of it; a participant may be away for
- * longer than anything else is remembered. An abort is not: a participant that finds no trace of a
- * transaction has it aborted.
+ * longer than anything else is remembered. An abort is not remembered that long: a participant that
+ * finds no trace of a transaction has it aborted.
  *
- * <p>What was read may expire after the {@code Prepare}. So each group tells for how long, at
- * least, it will not; {@code Decide} is a {@code Commit} in the deciding group before a time, and
- * an {@code Abort} from that time on. From level 3 on, the {@code Prepare} of the deciding group
- * may come last and carry that time. If it passes all checks, it then decides in the same way,
- * without a lock.
+ * <p>A value that was read may expire after the {@code Prepare}. So each group reports for how
+ * long, at least, no such value will expire; {@code Decide} is a {@code Commit} in the deciding
+ * group before a time, and an {@code Abort} from that time on. From level 3 on, the {@code Prepare}
+ * of the deciding group may come last and carry that time. If it passes all checks, it then decides
+ * in the same way, without a lock.
  *
- * <p>Whoever reads in several groups must not see the part of one group without that of another. So
- * {@code lastPhaseTwo} tells when a {@code Commit} was last carried out, from feature level 2 on.
+ * <p>A reader of several groups must not see a transaction's part in one group without its part in
+ * another. So {@code lastPhaseTwo} tells when a {@code Commit} was last carried out, from feature
+ * level 2 on.
  *
  * <p><b>Routes.</b> {@code Routes} replaces the catalog of the groups and their ranges, whose
- * content means nothing here. If the version is another one than it names, it is a {@code
- * Conflict}. From feature level 3 on it may replace the catalog of placement instead.
+ * content means nothing here. If the stored version is not the version that the request names, the
+ * outcome is a {@code Conflict}. From feature level 3 on it may replace the catalog of placement
+ * instead.
  *
  * <p><b>Ranges that change their group.</b> Several groups may hold one key space together. Each
  * then knows its {@link io.kvorum.fsm.interpret.Holdings}: {@code HandOver(HOLD)} says so first. A
@@ -115,7 +121,7 @@
  * <pre>
  *   group that receives         group that gives
  *   RECEIVE                                          it must not hold any of the range
- *   Received...                                      data, as of a moment, then what has changed
+ *   Received...                                      data, as of a moment, then later changes
  *                               CLOSE                from here on the range does not change
  *                               GIVE                 Locked while a prepared transaction needs it
  *   Received...                                      the rest
@@ -124,41 +130,42 @@
  *                               FORGET
  * </pre>
  *
- * A step that does not fit what the group holds is a {@code Conflict} and changes nothing. Each
- * attempt has a number. {@code RECEIVE} with a higher one ends the earlier attempt: its {@code
+ * A step that does not fit the group's holdings is a {@code Conflict} and changes nothing. Each
+ * attempt has a number. {@code RECEIVE} with a higher number ends the earlier attempt: its {@code
  * Received} and {@code TAKE} are refused from then on, so {@code REOPEN} may give the range back to
  * the group that had closed it. As long as the range was not given away, {@code CLOSE} with a
- * higher number does the same in that group: then the one that receives need not answer. What is
- * received makes no commit record.
+ * higher number does the same in that group: then the receiving group need not answer. Received
+ * data makes no commit record.
  *
  * <p><b>Sessions.</b> {@code Once(session, sequence, request)} is carried out once: its outcome, a
- * refusal too, is kept in the batch of its data, and sent again it is {@code Duplicate} with that
- * outcome and the position of its entry. Outcomes are kept until a request says that they are
- * acknowledged, or the session ends; a sequence below what is acknowledged, the session's
- * <i>floor</i>, is {@code SequenceForgotten}, one that is {@link
- * io.kvorum.fsm.interpret.InterpreterLimits#SESSION_WINDOW} or more above it is {@code Invalid}.
- * {@code Fence} takes the place of a sequence that was not carried out, so that it never will be. A
- * session expires when it gives no sign of life for its time to live; one that was closed, has
- * expired or never was is {@code SessionUnknown}, and so is every request with it from then on:
- * names of sessions are not used again. At the limit of sessions a new one is {@code Invalid} below
- * feature level 3; from that level on it ends the session that would expire first.
+ * refusal too, is kept in the batch of its data, and a repeated request is {@code Duplicate} with
+ * that outcome and the position of its entry. Outcomes are kept until a request says that they are
+ * acknowledged, or the session ends; a sequence below the acknowledged bound, the session's
+ * <i>floor</i>, is {@code SequenceForgotten}, a sequence that is {@link
+ * io.kvorum.fsm.interpret.InterpreterLimits#SESSION_WINDOW} or more above the floor is {@code
+ * Invalid}. {@code Fence} takes the place of a sequence that was not carried out, so that it never
+ * will be. A session expires when it gives no sign of life for its time to live; a session that was
+ * closed, has expired or never existed is {@code SessionUnknown}, and so is every request with it
+ * from then on: names of sessions are not used again. At the limit of sessions a new session is
+ * {@code Invalid} below feature level 3; from that level on the new session ends the session that
+ * would expire first.
  *
  * <p><b>Large values.</b> {@code Upload} keeps chunks of a value aside, in order, where no read
- * shows them: one that is sent again must be what is there, a gap is {@code Invalid}. While {@link
- * io.kvorum.fsm.interpret.InterpreterLimits#UPLOADS} are open a new one is {@code UploadsOpen}.
- * {@code FinishUpload} writes a version of the key that refers to them, in the batch of everything
- * else that belongs to a write; it is one, for locks, conflicts and whoever watches, and refused it
- * leaves the upload as it was. An upload that makes no progress for its idle time, or is aborted,
- * goes with its chunks; it is {@code UploadUnknown} then, as is one that is finished. The chunks of
- * a version go as a whole, once no read at or above the watermark can see it: each {@code
- * Watermark}, one that raises nothing too, looks at the next {@value
+ * shows them: a chunk that is sent again must equal the stored chunk, a gap is {@code Invalid}.
+ * While {@link io.kvorum.fsm.interpret.InterpreterLimits#UPLOADS} are open, a new upload is {@code
+ * UploadsOpen}. {@code FinishUpload} writes a version of the key that refers to the chunks, in the
+ * batch of everything else that belongs to a write; it counts as a write for locks, conflicts and
+ * watches, and a refusal leaves the upload as it was. An upload that makes no progress for its idle
+ * time, or is aborted, goes with its chunks; it is {@code UploadUnknown} then, as is a finished
+ * upload. The chunks of a version go as a whole, once no read at or above the watermark can see it:
+ * each {@code Watermark}, even if it raises nothing, checks the next {@value
  * io.kvorum.fsm.interpret.LargeSweep#SLICE} versions of the index, until a walk that began at the
  * watermark in force has ended.
  *
  * <p>{@code UploadParts} does the same for bytes that are kept beside the log: its records refer to
- * them by their hash. The first one of a value adds none. So a value has begun in the log before
- * anybody keeps bytes for it, and what no record refers to is free to go once no value is open that
- * began before.
+ * these blobs by their hash. The first such request of a value adds no blob. So a value has begun
+ * in the log before any replica keeps bytes for it, and a blob that no record refers to may be
+ * deleted once no earlier value is still open.
  *
  * <p>{@code ReplaceUpload} lets a value that was written in chunks refer to the same bytes beside
  * the log: its upload keeps its name, and no version changes.
@@ -167,15 +174,15 @@
  * which goes with the last version that refers to it.
  *
  * <p><b>Leases.</b> A {@code Lease} request opens or renews a lease and carries out its steps, all
- * in one commit. It needs no session: one whose sequence is not above the last is {@code STALE},
- * and each step can be repeated. A lease keeps <i>keys</i> without an expiry: the seats and tickets
- * of {@link io.kvorum.api.lock}, and announced values. An <i>attachment</i> names the version that
- * it keeps, so a later write of the key is never deleted with the lease.
+ * in one commit. It needs no session: a request whose sequence is not above the last is {@code
+ * STALE}, and each step can be repeated. A lease keeps <i>keys</i> without an expiry: the seats and
+ * tickets of {@link io.kvorum.api.lock}, and announced values. An <i>attachment</i> names the
+ * version that it keeps, so a later write of the key is never deleted with the lease.
  *
  * <ul>
  *   <li>A free seat goes to the first attached ticket, in the commit that frees the seat. A seat
  *       without an attachment was written by a transaction, and is taken until it is deleted or
- *       expires. A lock whose tickets wait for that is <i>unsettled</i>, and looked at every
+ *       expires. A lock whose tickets wait for that is <i>unsettled</i>, and is checked every
  *       {@value io.kvorum.fsm.interpret.LockGrants#POLL_MILLIS} ms.
  *   <li>A lease expires when its time to live has passed since its last request, but no sooner than
  *       {@link io.kvorum.fsm.interpret.InterpreterLimits#LEASE_GRACE_MILLIS}, or its time to live,
@@ -188,14 +195,14 @@
  *       request acknowledges one of these replies.
  * </ul>
  *
- * <p><b>Feature level.</b> {@code RaiseLevel} says that each replica knows what came with a level,
+ * <p><b>Feature level.</b> {@code RaiseLevel} says that each replica knows the features of a level,
  * see {@link io.kvorum.fsm.interpret.FeatureLevel}. The effect of a request may differ from one
  * level to the next, never between replicas.
  *
  * <p><b>Staged requests.</b> A Write, OnePhase, Prepare or Received that is longer than an entry
- * comes as the chunks of an upload. {@code Staged} drops this upload, whatever the outcome, and
- * carries the request out at its own place in the log. It is answered UploadUnknown if the upload
- * is gone, and Invalid if the chunks are not such a request of the given length.
+ * comes as the chunks of an upload. {@code Staged} drops this upload, regardless of the outcome,
+ * and carries the request out at its own place in the log. The outcome is UploadUnknown if the
+ * upload is gone, and Invalid if the chunks are not such a request of the given length.
  *
  * <p><b>Histories.</b> {@code BeginHistory} appends to the {@link io.kvorum.fsm.interpret.Lineage}.
  * A group reaches level 3 by this request, so from that level on its history has an id.
@@ -251,22 +258,22 @@
  *
  * <p><b>Outcomes</b> ('o') of a session are kept in runs of {@value
  * io.kvorum.fsm.interpret.OutcomeTable#RUN} sequences, {@code sequence / RUN} being the number of
- * the run. A record is written once an entry, then without what is below the floor, and goes when
+ * the run. A record is written once an entry, without the outcomes below the floor, and goes when
  * the floor has passed the whole run.
  *
  * <p><b>Commit records</b> ('w') say which keys each commit has changed, as the requests name them,
- * for whoever watches; the values stand in the store. One holds the commits of an entry, or of a
- * part of it that fills {@value io.kvorum.fsm.interpret.CommitRecords#FULL_BYTES} bytes. A value
- * that had expired at its own commit counts as deleted. {@code Watermark} removes all whose highest
- * timestamp it reaches; expiry makes none, because an expiry is no commit.
+ * for watches; the values are in the store. One record holds the commits of an entry, or of a part
+ * of it that fills {@value io.kvorum.fsm.interpret.CommitRecords#FULL_BYTES} bytes. A value that
+ * had expired at its own commit counts as deleted. {@code Watermark} removes all records whose
+ * highest timestamp it reaches; expiry makes no record, because an expiry is no commit.
  *
  * <p>Invariants:
  *
  * <ol>
  *   <li>T1. Times rise strictly in the order of the log; a {@code Clock} that follows has none.
  *   <li>T2. No commit lands at or below a timestamp that could be read before.
- *   <li>T3. What an entry writes and answers depends on the store's content and the entry alone:
- *       not on clocks, on the grouping of entries, or on what was collected.
+ *   <li>T3. The writes and the reply of an entry depend on the store's content and the entry alone:
+ *       not on clocks, on the grouping of entries, or on the progress of collection.
  *   <li>T4. Applying entries again that were applied changes nothing (they are skipped by
  *       position).
  *   <li>T5. Committed transactions are serializable in the order of their commit timestamps.

@@ -20,7 +20,7 @@ public record Blob(String sha256, int length) {
   /** The length of what {@link #encode} returns. */
   public static final int ENCODED_BYTES = HASH_BYTES + Integer.BYTES;
 
-  /** Refuses what names no blob. */
+  /** Refuses arguments that name no blob. */
   public Blob {
     if (!isHash(sha256) || length < 1) {
       throw new MalformedCommandException(
@@ -45,7 +45,7 @@ public record Blob(String sha256, int length) {
   }
 
   /**
-   * Decodes them.
+   * Decodes the bytes of {@link #encode}.
    *
    * @throws MalformedCommandException if they stand for no blob
    */

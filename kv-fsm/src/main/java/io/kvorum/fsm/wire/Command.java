@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * A decoded command: what one log entry asks for.
+ * A decoded command: the requests of one log entry.
  *
  * @param clockHint the leader's clock when it proposed the entry, as a timestamp; 0 when there is
  *     none
@@ -27,7 +27,7 @@ public record Command(long clockHint, List<Request> requests) {
     return new Command(hint, requests);
   }
 
-  /** How far it follows other groups; empty if it does anything else. */
+  /** The timestamp to which the command follows other groups; empty if it does anything else. */
   public OptionalLong followsTo() {
     long highest = 0;
     for (Request request : requests) {

@@ -18,18 +18,18 @@ import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What becomes a command by itself, or a part of one with others. Nothing that is encoded already
- * is encoded again. Immutable, and may be used from any thread.
+ * Bytes that become a command by themselves, or a part of a command together with others. Nothing
+ * that is encoded already is encoded again. Immutable, and may be used from any thread.
  *
- * <p>Requests of one session that come together name it once: of each that follows only the step
- * from the sequence before is written, and nothing when that is the next one.
+ * <p>Requests of one session that come together name the session once. Each later request carries
+ * only the step from the previous sequence, and nothing when it has the next sequence.
  */
 public final class CommandPart {
 
-  /** What the number of a request takes at most, with what is around the request in a command. */
+  /** The most bytes that the number of a request takes, with the request's framing in a command. */
   public static final int NUMBER_BYTES = 64;
 
-  /* What a number takes at the least when it names its session. */
+  /* The fewest bytes that a number takes when it names its session. */
   private static final int SHORTEST_NUMBER = 2 + 1 + Long.BYTES + 2;
 
   /* The length of the buffer through which protobuf reads bytes that are in pieces. */
@@ -47,7 +47,7 @@ public final class CommandPart {
   private final @Nullable Place number;
   private final boolean canJoin;
 
-  /* What makes a request one that is carried out once. */
+  /* The session fields that make a request take effect once. */
   private record Place(long session, long sequence, long acknowledgedBelow) {
 
     boolean canFollow(Place before) {
@@ -69,26 +69,26 @@ public final class CommandPart {
   /**
    * A request that is carried out once, see {@link Request.Once}.
    *
-   * @param request as {@link Commands#request} made it, of one that is no {@code Once} itself
+   * @param request as {@link Commands#request} made it, of a request that is no {@code Once} itself
    */
   public static CommandPart once(
       ByteString request, long session, long sequence, long acknowledgedBelow) {
     return new CommandPart(request, new Place(session, sequence, acknowledgedBelow));
   }
 
-  /** By itself. */
+  /** This part as a command by itself. */
   public ByteString command() {
     return number == null ? content : numbered(number);
   }
 
-  /** How long it is at most, by itself or in a command with others. */
+  /** The greatest length of this part, by itself or in a command with others. */
   public int mostBytes() {
     return number == null ? content.size() : content.size() + NUMBER_BYTES;
   }
 
   /**
-   * Whether it may share a command with others: it adds exactly one request, and neither depends on
-   * its neighbours nor changes them. A command from another process may be any bytes.
+   * Whether this part may share a command with others: it adds exactly one request, and neither
+   * depends on its neighbours nor changes them. A command from another process may be any bytes.
    */
   public boolean canJoin() {
     return canJoin;
@@ -135,7 +135,8 @@ public final class CommandPart {
   }
 
   /**
-   * One array: everybody on the way of an entry reads it, and small pieces cost more than bytes.
+   * One array: every stage on the way of an entry reads the bytes, and small pieces cost more than
+   * bytes.
    */
   private static ByteString flat(List<ByteString> pieces) {
     int size = 0;
@@ -151,7 +152,7 @@ public final class CommandPart {
     return UnsafeByteOperations.unsafeWrap(all);
   }
 
-  /** These one after the other. Long ones are not copied; reading those takes a buffer anyway. */
+  /** Concatenates the pieces. Long pieces are not copied; reading them takes a buffer anyway. */
   static ByteString concat(ByteString... pieces) {
     int size = 0;
     for (ByteString piece : pieces) {
@@ -160,7 +161,7 @@ public final class CommandPart {
     return size <= COPIED_BYTES ? flat(List.of(pieces)) : ByteString.copyFrom(List.of(pieces));
   }
 
-  /* As short as it can be behind a request with that number. */
+  /* Adds this part in its shortest form, after a request with that number. */
   private void addBehind(@Nullable Place before, List<ByteString> pieces) {
     if (before == null || number == null || !number.canFollow(before)) {
       pieces.add(command());
@@ -197,7 +198,7 @@ public final class CommandPart {
     return concat(head(true, content.size() + bytes.size()), content, bytes);
   }
 
-  /* What comes before the bytes of a request in a command; the version is said by the first. */
+  /* The bytes that precede a request in a command; the first request states the version. */
   private static ByteString head(boolean withVersion, int requestBytes) {
     int versionBytes =
         CodedOutputStream.computeUInt32Size(CommandProto.VERSION_FIELD_NUMBER, Commands.UNSTAMPED);

@@ -18,14 +18,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 
 /**
  * Encodes and decodes commands. Encoded commands are byte strings of Ratis, which go into the log
- * without another copy; they share no array with what was encoded.
+ * without another copy; they share no array with the encoded objects.
  */
 public final class Commands {
 
-  /** The newest version this build reads, which is the highest feature level that it can do. */
+  /** The newest version this build reads, which is the highest feature level that it supports. */
   public static final int VERSION = 3;
 
-  /** What a command says of its version before the leader has looked at its requests. */
+  /** The version that a command states before the leader has inspected its requests. */
   static final int UNSTAMPED = 1;
 
   private Commands() {}
@@ -167,7 +167,7 @@ public final class Commands {
   }
 
   /**
-   * The parts of large values that a command refers to. Faster than decoding all of it.
+   * The blobs of large values that a command refers to. Faster than decoding all of it.
    *
    * @throws MalformedCommandException if it is no command
    */

@@ -7,7 +7,7 @@ import java.util.Arrays;
 /**
  * A large value that a transaction gives to one more key.
  *
- * @param key gets it; a put of the transaction names it, with no bytes and the expiry
+ * @param key gets the value; a put of the transaction names this key, with no bytes and the expiry
  * @param value as another key has it, which the transaction has read
  */
 public record LargeCopy(byte[] key, LargeReference value) {

@@ -8,13 +8,13 @@ import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * What is kept of a lease, besides its keys.
+ * The stored state of a lease, besides its keys.
  *
  * @param owner as in its first request
  * @param expireAt 0 once it has ended
- * @param dueTs when it is looked at next
+ * @param dueTs when the lease is checked next
  * @param sequence of its last request
- * @param keys how many it has
+ * @param keys how many keys the lease has
  */
 public record LeaseState(
     long timeToLiveMillis,
@@ -28,7 +28,7 @@ public record LeaseState(
   /**
    * A change of an entry that its owner may not know yet.
    *
-   * @param sequence the first request whose reply tells it
+   * @param sequence the first request whose reply reports the change
    */
   public record Notice(StepResult state, long sequence) {}
 
@@ -51,7 +51,7 @@ public record LeaseState(
   /**
    * Decodes a state.
    *
-   * @throws MalformedCommandException if the bytes are none
+   * @throws MalformedCommandException if the bytes are no state
    */
   public static LeaseState decode(byte[] bytes) {
     LeaseRecordProto proto;

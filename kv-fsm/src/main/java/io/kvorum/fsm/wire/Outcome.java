@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What became of one request: the same value on every replica. */
+/** The outcome of one request: the same value on every replica. */
 public sealed interface Outcome {
 
-  /** It was carried out, at this commit timestamp. */
+  /** The request was carried out, at this commit timestamp. */
   record Committed(long commitTs) implements Outcome {}
 
   /**
@@ -29,9 +29,9 @@ public sealed interface Outcome {
   }
 
   /**
-   * It was refused: the condition of an update does not hold, or its key has a large value.
+   * Refused: the condition of an update does not hold, or its key has a large value.
    *
-   * @param ts a read at this timestamp sees what the update has found
+   * @param ts a read at this timestamp sees the value that the update has found
    * @param index of the update
    * @param found the stored value of its key; null if there is none, or it is left out
    * @param isLeftOut whether the key has a value that is too long for an outcome
@@ -66,7 +66,7 @@ public sealed interface Outcome {
   }
 
   /**
-   * It was refused: the key has a version newer than the request allows, or what was read of it has
+   * Refused: the key has a version newer than the request allows, or the value that was read has
    * expired.
    */
   record Conflict(ConflictKind kind, byte[] key) implements Outcome {
@@ -87,11 +87,11 @@ public sealed interface Outcome {
     }
   }
 
-  /** It was refused: an argument is outside what is allowed; the text names it and the limit. */
+  /** Refused: an argument is out of its limits; the text names it and the limit. */
   record Invalid(String why) implements Outcome {}
 
   /**
-   * It was refused: a prepared transaction that may still commit holds a lock that it meets.
+   * Refused: a prepared transaction that may still commit holds a lock that the request meets.
    *
    * @param key the key that is locked; of a locked range, the first key that both touch
    */
@@ -116,7 +116,7 @@ public sealed interface Outcome {
   }
 
   /**
-   * It was refused: the group does not hold the key, or is about to hand it over.
+   * Refused: the group does not hold the key, or is about to hand it over.
    *
    * @param key of a range, the first key that is not held
    */
@@ -141,8 +141,8 @@ public sealed interface Outcome {
   /**
    * The transaction is prepared since this timestamp: a commit of it will not be refused.
    *
-   * @param lifeMillis for how long after it, at least, nothing expires that was read; 0 if it has
-   *     no parts in other groups
+   * @param lifeMillis for how long after that timestamp, at least, no value that was read expires;
+   *     0 if the transaction has no parts in other groups
    */
   record Prepared(long preparedTs, long lifeMillis) implements Outcome {}
 
@@ -155,47 +155,47 @@ public sealed interface Outcome {
   /** The transaction had been aborted before, by a request or because its locks expired. */
   record AlreadyAborted() implements Outcome {}
 
-  /** It was refused: the transaction to commit was never prepared here, or is long finished. */
+  /** Refused: the transaction to commit was never prepared here, or is long finished. */
   record NotPrepared() implements Outcome {}
 
   /**
-   * It was refused: what has changed since the transaction's start timestamp is not known any more.
+   * Refused: the changes since the transaction's start timestamp are not known any more.
    *
    * @param oldest the lowest start timestamp that would have been accepted
    */
   record StartTooOld(long oldest) implements Outcome {}
 
   /**
-   * It was not carried out again: the session had sent this sequence before.
+   * The request was not carried out again: the session had sent this sequence before.
    *
-   * @param earlier what became of it then
-   * @param position the log entry that carried it then
+   * @param earlier the first outcome
+   * @param position the log entry that first carried the request
    */
   record Duplicate(Outcome earlier, LogPosition position) implements Outcome {}
 
   /** The sequence was taken by a {@link Request.Fence}: no other request with it takes effect. */
   record Fenced() implements Outcome {}
 
-  /** It was refused: the upload was never begun, is finished, was aborted, or given up. */
+  /** Refused: the upload was never begun, is finished, was aborted, or given up. */
   record UploadUnknown() implements Outcome {}
 
   /**
-   * It was refused: so many uploads are open that no further one can be begun.
+   * Refused: so many uploads are open that no further upload can be begun.
    *
    * @param count the limit
    */
   record UploadsOpen(int count) implements Outcome {}
 
-  /** What became of a {@link Request.Lease}. */
+  /** The outcome of a {@link Request.Lease}. */
   record Leased(LeaseReply reply) implements Outcome {}
 
-  /** It was refused: the session was never opened, was closed, or has expired. */
+  /** Refused: the session was never opened, was closed, or has expired. */
   record SessionUnknown() implements Outcome {}
 
   /**
-   * It was refused: the session's owner had said that this sequence would not be sent again.
+   * Refused: the session's owner had said that this sequence would not be sent again.
    *
-   * @param oldest the lowest sequence that may
+   * @param oldest the lowest sequence that may still be sent
    */
   record SequenceForgotten(long oldest) implements Outcome {}
 }

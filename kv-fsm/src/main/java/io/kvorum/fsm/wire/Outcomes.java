@@ -16,12 +16,12 @@ import java.util.TreeMap;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** Encodes and decodes outcomes: in replies, and as what a session remembers of a request. */
+/** Encodes and decodes outcomes: in replies, and in the records of sessions. */
 public final class Outcomes {
 
   private Outcomes() {}
 
-  /** The bytes of what a session remembers of some requests, by their sequences. */
+  /** The bytes of the outcomes that a session remembers, by their sequences. */
   public static byte[] encode(SortedMap<Long, Outcome.Duplicate> remembered) {
     OutcomesRecordProto.Builder record = OutcomesRecordProto.newBuilder();
     remembered.forEach(
@@ -30,9 +30,9 @@ public final class Outcomes {
   }
 
   /**
-   * Decodes what a session remembers: what these requests are answered when they are sent again.
+   * Decodes the outcomes that a session remembers, which answer requests that are sent again.
    *
-   * @throws MalformedCommandException if the bytes are nothing such
+   * @throws MalformedCommandException if the bytes are no such record
    */
   public static NavigableMap<Long, Outcome.Duplicate> decode(byte[] bytes) {
     NavigableMap<Long, Outcome.Duplicate> remembered = new TreeMap<>();

@@ -2,11 +2,12 @@
 package io.kvorum.fsm.wire;
 
 /**
- * How a transaction ranks among those that want the same keys. It is the same in all its runs and
- * groups. No result depends on it, only the order in which transactions get through.
+ * How a transaction ranks among the transactions that want the same keys. The priority is the same
+ * in all its runs and groups. No result depends on it, only the order in which transactions get
+ * through.
  *
- * @param since about the timestamp at which its call began, which also names the call; a lower one
- *     is older. 0: it is not said, and the transaction is younger than all others
+ * @param since about the timestamp at which its call began, which also names the call; a lower
+ *     timestamp is older. 0: not given, and the transaction is younger than all others
  * @param reserves whether the group is to keep its keys from younger transactions until it commits
  */
 public record Priority(long since, boolean reserves) {

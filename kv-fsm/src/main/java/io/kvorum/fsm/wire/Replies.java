@@ -34,7 +34,7 @@ public final class Replies {
   /**
    * Decodes a reply.
    *
-   * @throws MalformedCommandException if the bytes are no reply, or one of a newer version
+   * @throws MalformedCommandException if the bytes are no reply, or a reply of a newer version
    */
   public static Reply decode(ByteString bytes) {
     ReplyProto proto;

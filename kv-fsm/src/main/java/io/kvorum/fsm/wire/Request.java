@@ -13,9 +13,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing that a command asks for. The arrays are not copied here: who builds a request must not
- * change them before it is encoded. What each does, and its outcomes, is specified in the package
- * {@code io.kvorum.fsm.interpret}.
+ * One request of a command. The arrays are not copied here: the code that builds a request must not
+ * change them before it is encoded. The effect and the outcomes of each request are specified in
+ * the package {@code io.kvorum.fsm.interpret}.
  */
 public sealed interface Request {
 
@@ -102,7 +102,7 @@ public sealed interface Request {
       updates = List.copyOf(updates);
     }
 
-    /** One without updates. */
+    /** A write without updates. */
     public Write(List<Mutation> mutations) {
       this(mutations, List.of());
     }
@@ -114,7 +114,7 @@ public sealed interface Request {
   }
 
   /**
-   * Delete every live key that has the prefix and does not have the excluded one.
+   * Delete every live key that has the prefix and does not have the excluded prefix.
    *
    * @param prefix empty for every key
    */
@@ -133,7 +133,7 @@ public sealed interface Request {
     }
   }
 
-  /** Check what the transaction has read, and write its mutations, at once. */
+  /** Check the transaction's reads, and write its mutations, at once. */
   record OnePhase(TransactionRequest transaction) implements Request {
 
     @Override
@@ -143,7 +143,7 @@ public sealed interface Request {
   }
 
   /**
-   * Check what the transaction has read, and lock what it has read and wants to write, so that
+   * Check the transaction's reads, and lock the keys that it has read or wants to write, so that
    * {@link Commit} cannot be refused.
    *
    * @param lockMillis time made by the log after which the transaction is aborted; 0: never, for a
@@ -166,7 +166,7 @@ public sealed interface Request {
       participants = List.copyOf(participants);
     }
 
-    /** One that only prepares. */
+    /** A prepare that only prepares. */
     public Prepare(
         TransactionId id,
         TransactionRequest transaction,
@@ -175,7 +175,10 @@ public sealed interface Request {
       this(id, transaction, lockMillis, participants, 0);
     }
 
-    /** One of this group alone, or one that another group decides. */
+    /**
+     * A prepare of a transaction of this group alone, or of a transaction that another group
+     * decides.
+     */
     public Prepare(TransactionId id, TransactionRequest transaction, long lockMillis) {
       this(id, transaction, lockMillis, List.of());
     }
@@ -189,12 +192,15 @@ public sealed interface Request {
           levelOf(transaction));
     }
 
-    /** Whether it ends the transaction, too. */
+    /** Whether this request ends the transaction, too. */
     public boolean decides() {
       return decideBefore != 0;
     }
 
-    /** Whether it is a part of a transaction over several groups that has read nothing here. */
+    /**
+     * Whether this request is a part of a transaction over several groups that has read nothing
+     * here.
+     */
     public boolean isBlind() {
       return isOfSeveral()
           && transaction.startTs() == TransactionRequest.BLIND
@@ -207,14 +213,14 @@ public sealed interface Request {
     }
   }
 
-  /** Make what a prepared transaction writes visible, and give its locks back. */
+  /** Make the writes of a prepared transaction visible, and give its locks back. */
   record Commit(TransactionId id) implements Request {}
 
   /**
-   * In the group that decides: {@link Commit} if the log has not come to a time, else {@link
+   * In the group that decides: {@link Commit} if the log has not reached a time, else {@link
    * Abort}.
    *
-   * @param before from this timestamp on, something that was read may have expired
+   * @param before from this timestamp on, a value that was read may have expired
    */
   record Decide(TransactionId id, long before) implements Request {
 
@@ -238,7 +244,7 @@ public sealed interface Request {
       ids = List.copyOf(ids);
     }
 
-    /** Of one transaction. */
+    /** Settles one transaction. */
     public Settled(TransactionId id) {
       this(List.of(id));
     }
@@ -250,10 +256,10 @@ public sealed interface Request {
   }
 
   /**
-   * Replace the catalog of routes, if it is the one that is expected.
+   * Replace the catalog of routes, if it has the expected version.
    *
    * @param replaced the version that is replaced; 0: there is none yet
-   * @param content as whoever reads it understands it; its version is one above the replaced one
+   * @param content opaque to the state machine; the new version is one above the replaced version
    * @param placement whether it is the catalog of placement, which has versions of its own
    */
   record Routes(long replaced, byte[] content, boolean placement) implements Request {
@@ -287,24 +293,24 @@ public sealed interface Request {
    * io.kvorum.fsm.interpret}.
    *
    * @param ranges none empty; exactly one, except for {@link Step#HOLD}
-   * @param move names the attempt; a later one has a higher number
+   * @param move names the attempt; a later attempt has a higher number
    * @param after the commit is above this timestamp
    */
   record HandOver(Step step, List<KeyRange> ranges, long move, long after) implements Request {
 
     /** What happens to the ranges. */
     public enum Step {
-      /** The group holds these ranges, and no others, if nothing was said about it so far. */
+      /** The group holds these ranges, and no others, unless its holdings are set already. */
       HOLD,
-      /** It takes in {@link Received data} of a range that another group holds. */
+      /** The group takes in {@link Received data} of a range that another group holds. */
       RECEIVE,
-      /** It holds what it has received. */
+      /** The group holds the range that it has received. */
       TAKE,
-      /** It refuses new writes. */
+      /** The group refuses new writes. */
       CLOSE,
-      /** It holds the range no longer. */
+      /** The group holds the range no longer. */
       GIVE,
-      /** It goes on holding the range after all. */
+      /** The group goes on holding the range after all. */
       REOPEN,
       /** The data that is left of the range was deleted. */
       FORGET
@@ -321,7 +327,8 @@ public sealed interface Request {
   }
 
   /**
-   * Write data of a range that the group does not hold, for whoever hands it over.
+   * Write data of a range that the group does not hold, on behalf of the move that hands the range
+   * over.
    *
    * @param mutations at least one
    */
@@ -345,7 +352,7 @@ public sealed interface Request {
    */
   record OpenSession(long timeToLiveMillis) implements Request {}
 
-  /** Open, renew or end a lease, and change what it holds. */
+  /** Open, renew or end a lease, and change the keys that it holds. */
   record Lease(LeaseBatch batch) implements Request {
 
     @Override
@@ -370,13 +377,16 @@ public sealed interface Request {
    */
   record Clock(long atLeast, Kind kind) implements Request {
 
-    /** Whose time it is. */
+    /** The source of the time. */
     public enum Kind {
-      /** The log comes to the leader's clock, too. */
+      /** The log advances to the leader's clock, too. */
       OWN,
       /** The log follows another group of its store: it goes no further than the timestamp. */
       FOLLOW,
-      /** The same, however far that is ahead of the leader's clock. Only nodes may ask for it. */
+      /**
+       * Like {@link #FOLLOW}, however far the timestamp is ahead of the leader's clock. Only nodes
+       * may ask for it.
+       */
       LEAP,
       /**
        * As {@link #OWN}, and the leader gets a ceiling a few seconds ahead: later leaders commit
@@ -390,7 +400,7 @@ public sealed interface Request {
       }
     }
 
-    /** One that comes to the leader's clock, too. */
+    /** A request that advances to the leader's clock, too. */
     public Clock(long atLeast) {
       this(atLeast, Kind.OWN);
     }
@@ -409,11 +419,11 @@ public sealed interface Request {
   /**
    * Carry a request out once, however often it is sent.
    *
-   * @param session an open one
-   * @param sequence 1 or more; another one for each request of the session
+   * @param session an open session
+   * @param sequence 1 or more; different for each request of the session
    * @param acknowledgedBelow no lower sequence will be sent or asked for again; at most the
    *     sequence itself, 0 to say nothing
-   * @param request none that is about a session, and no {@code Once} itself
+   * @param request any request that is not about a session, and is no {@code Once} itself
    */
   record Once(long session, long sequence, long acknowledgedBelow, Request request)
       implements Request {
@@ -427,11 +437,11 @@ public sealed interface Request {
   /**
    * Add chunks to a value that is written in parts, and is visible only once it is finished.
    *
-   * @param upload 0 to begin one: {@link Outcome.Committed#commitTs} is its name
-   * @param first the number of the first of these chunks, counted from 0; what is there already is
-   *     compared and not written again
+   * @param upload 0 to begin an upload: {@link Outcome.Committed#commitTs} is its name
+   * @param first the number of the first of these chunks, counted from 0; a chunk that is there
+   *     already is compared and not written again
    * @param chunks at least one
-   * @param idleMillis time made by the log without progress after which it is given up
+   * @param idleMillis time made by the log without progress after which the upload is given up
    */
   record Upload(long upload, long first, List<byte[]> chunks, long idleMillis) implements Request {
 
@@ -473,14 +483,14 @@ public sealed interface Request {
   }
 
   /**
-   * Add parts to a value whose bytes are kept beside the log. Its first request adds none: so it
-   * has begun before the first part is stored anywhere.
+   * Add parts to a value whose bytes are kept beside the log. Its first request adds none: so the
+   * value has begun before the first part is stored anywhere.
    *
-   * @param upload 0 to begin one: {@link Outcome.Committed#commitTs} is its name
-   * @param first the number of the first of these parts, counted from 0; what is there already is
-   *     compared and not written again
+   * @param upload 0 to begin an upload: {@link Outcome.Committed#commitTs} is its name
+   * @param first the number of the first of these parts, counted from 0; a part that is there
+   *     already is compared and not written again
    * @param parts which a majority of the voters holds
-   * @param idleMillis time made by the log without progress after which it is given up
+   * @param idleMillis time made by the log without progress after which the upload is given up
    */
   record UploadParts(long upload, long first, List<Blob> parts, long idleMillis)
       implements Request {
@@ -535,7 +545,7 @@ public sealed interface Request {
       long move)
       implements Request {
 
-    /** One that a user writes. */
+    /** A request for a value that a user writes. */
     public FinishUpload(
         long upload,
         byte[] key,
@@ -547,7 +557,7 @@ public sealed interface Request {
       this(upload, key, chunks, length, checksum, expireAt, timeToLiveMillis, 0);
     }
 
-    /** One without a time to live. */
+    /** A request without a time to live. */
     public FinishUpload(
         long upload, byte[] key, long chunks, long length, int checksum, long expireAt) {
       this(upload, key, chunks, length, checksum, expireAt, 0);
@@ -582,10 +592,10 @@ public sealed interface Request {
   record AbortUpload(long upload) implements Request {}
 
   /**
-   * All members of the group can do this feature level: requests that need it may follow. A lower
-   * or equal one changes nothing.
+   * All members of the group support this feature level: requests that need it may follow. A lower
+   * or equal level changes nothing.
    *
-   * @param level also the one that this request needs, so that a replica that does not know it
+   * @param level also the level that this request needs, so that a replica that does not know it
    *     stops here
    */
   record RaiseLevel(int level) implements Request {}
@@ -628,7 +638,9 @@ public sealed interface Request {
    */
   record Staged(long upload, long length, boolean ofMove) implements Request {
 
-    /** Of a write or a transaction. Only that of a move may be a {@link Received}. */
+    /**
+     * A staged write or transaction. Only the staged request of a move may be a {@link Received}.
+     */
     public Staged(long upload, long length) {
       this(upload, length, false);
     }

@@ -33,7 +33,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageOrBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** Requests from protobuf messages; refuses what this version does not know. */
+/** Requests from protobuf messages; refuses anything that this version does not know. */
 final class RequestDecoder {
 
   private RequestDecoder() {}
@@ -176,7 +176,8 @@ final class RequestDecoder {
         handOver.getAfter());
   }
 
-  /* One above what this build knows came in a command of that version, which is refused before. */
+  /* A level above those that this build knows comes in a command of that version, which is refused
+   * earlier. */
   private static Request toRaise(int level) {
     if (level < 1 || level > Commands.VERSION) {
       throw new MalformedCommandException(

@@ -126,7 +126,7 @@ final class RequestEncoder {
     return proto.build();
   }
 
-  /** Sets what is about an upload; false if the request is not. */
+  /** Sets the fields of an upload request; false for any other request. */
   private static boolean upload(Request request, RequestProto.Builder proto) {
     if (request instanceof Request.Upload upload) {
       UploadProto.Builder chunks =

@@ -5,9 +5,9 @@ import io.kvorum.fsm.wire.WireProto.SessionRecordProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * What is kept of a session, besides its outcomes.
+ * The stored state of a session, besides its outcomes.
  *
- * @param expireAt the time from which it is unknown, if it gives no sign of life before
+ * @param expireAt the time from which the session is unknown, if it gives no sign of life before
  * @param highest the highest sequence that was carried out; 0: none
  * @param floor the lowest sequence that may still be carried out, or asked for
  */
@@ -27,7 +27,7 @@ public record SessionState(long timeToLiveMillis, long expireAt, long highest, l
   /**
    * Decodes a state.
    *
-   * @throws MalformedCommandException if the bytes are none
+   * @throws MalformedCommandException if the bytes are no state
    */
   public static SessionState decode(byte[] bytes) {
     try {

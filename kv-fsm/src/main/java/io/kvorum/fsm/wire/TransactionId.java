@@ -5,13 +5,13 @@ import java.util.Locale;
 import java.util.UUID;
 
 /**
- * Names a transaction of two phases: 128 bits that whoever begins it makes, and that no other
+ * Names a transaction of two phases: 128 bits that its initiator makes, and that no other
  * transaction ever has.
  */
 public record TransactionId(long high, long low) {
 
   /**
-   * A new one of a transaction over several groups.
+   * A new id for a transaction over several groups.
    *
    * @param group the first half of the id of the Raft group that decides it
    */
@@ -20,7 +20,7 @@ public record TransactionId(long high, long low) {
     return new TransactionId(group, random.high ^ Long.rotateLeft(random.low, Integer.SIZE));
   }
 
-  /** A new one, from a strong random source. */
+  /** A new id, from a strong random source. */
   public static TransactionId random() {
     UUID uuid = UUID.randomUUID();
     return new TransactionId(uuid.getMostSignificantBits(), uuid.getLeastSignificantBits());

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What a serializable transaction has read and wants to write. The arrays are not copied; equal
- * when all bytes are.
+ * The reads and writes of a serializable transaction. The arrays are not copied; equal when all
+ * bytes are.
  *
  * @param startTs the timestamp at which it has read everything
- * @param mutations what it writes; the last mutation of a key wins
+ * @param mutations its writes; the last mutation of a key wins
  * @param readKeys the keys it has read one by one, present or absent
- * @param readRanges the ranges it has scanned, cut to what it has seen of them
+ * @param readRanges the ranges it has scanned, cut to the parts that it has seen
  * @param copies large values that it gives to more keys; each key once
  * @param updates of numbers, which the log applies without a conflict check; none has the key of a
  *     mutation
@@ -45,7 +45,7 @@ public record TransactionRequest(
     assumed = List.copyOf(assumed);
   }
 
-  /** One without a priority. */
+  /** A transaction without a priority. */
   public TransactionRequest(
       long startTs,
       List<Mutation> mutations,
@@ -57,7 +57,7 @@ public record TransactionRequest(
     this(startTs, mutations, readKeys, readRanges, copies, updates, assumed, Priority.NONE);
   }
 
-  /** One that assumes nothing. */
+  /** A transaction that assumes nothing. */
   public TransactionRequest(
       long startTs,
       List<Mutation> mutations,
@@ -68,7 +68,7 @@ public record TransactionRequest(
     this(startTs, mutations, readKeys, readRanges, copies, updates, List.of());
   }
 
-  /** One without updates. */
+  /** A transaction without updates. */
   public TransactionRequest(
       long startTs,
       List<Mutation> mutations,
@@ -78,35 +78,35 @@ public record TransactionRequest(
     this(startTs, mutations, readKeys, readRanges, copies, List.of());
   }
 
-  /** One that copies nothing. */
+  /** A transaction that copies nothing. */
   public TransactionRequest(
       long startTs, List<Mutation> mutations, List<byte[]> readKeys, List<KeyRange> readRanges) {
     this(startTs, mutations, readKeys, readRanges, List.of());
   }
 
-  /** The same with another start. */
+  /** This transaction with another start. */
   public TransactionRequest startingAt(long ts) {
     return new TransactionRequest(
         ts, mutations, readKeys, readRanges, copies, updates, assumed, priority);
   }
 
-  /** The same with another priority. */
+  /** This transaction with another priority. */
   public TransactionRequest with(Priority other) {
     return new TransactionRequest(
         startTs, mutations, readKeys, readRanges, copies, updates, assumed, other);
   }
 
-  /** Whether it has learned nothing of the store. */
+  /** Whether the transaction has learned nothing of the store. */
   public boolean readsNothing() {
     return readKeys.isEmpty() && readRanges.isEmpty() && copies.isEmpty() && assumed.isEmpty();
   }
 
-  /** Whether it changes no key. */
+  /** Whether the transaction changes no key. */
   public boolean writesNothing() {
     return mutations.isEmpty() && updates.isEmpty();
   }
 
-  /** The same on top of the writes of others, with these mutations and read keys. */
+  /** This transaction on top of the writes of others, with these mutations and read keys. */
   public TransactionRequest assuming(List<Mutation> writes, List<Mutation> own, List<byte[]> read) {
     return new TransactionRequest(
         startTs, own, read, readRanges, copies, updates, writes, priority);

@@ -6,11 +6,11 @@ import io.kvorum.fsm.wire.WireProto.TransactionRecordProto;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/** What is kept of a transaction of two phases. */
+/** The stored state of a transaction of two phases. */
 public sealed interface TransactionState {
 
   /**
-   * It holds its locks, and will commit or abort.
+   * The transaction holds its locks, and will commit or abort.
    *
    * @param expireAt the time at which it is aborted; 0: never
    * @param lifeMillis as {@link Outcome.Prepared} says
@@ -25,10 +25,10 @@ public sealed interface TransactionState {
   }
 
   /**
-   * It has ended.
+   * The transaction has ended.
    *
-   * @param ts when, and if it is committed, from when on its writes are visible
-   * @param participants the other groups that may not have heard of it yet, see {@link
+   * @param ts the time of the end; the writes of a committed transaction are visible from then on
+   * @param participants the other groups that may not have heard of the end yet, see {@link
    *     Request.Prepare#participants}
    */
   record Ended(boolean isCommitted, long ts, List<Long> participants) implements TransactionState {
@@ -62,7 +62,7 @@ public sealed interface TransactionState {
   /**
    * Decodes a state.
    *
-   * @throws MalformedCommandException if the bytes are none
+   * @throws MalformedCommandException if the bytes are no state
    */
   static TransactionState decode(byte[] bytes) {
     TransactionRecordProto proto;

@@ -5,22 +5,22 @@ import io.kvorum.fsm.wire.WireProto.UploadRecordProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * What is kept of a value that is, or was, written in parts, besides its chunks.
+ * The stored state of a value that is, or was, written in parts, besides its chunks.
  *
- * @param expireAt the time from which it is given up, if it makes no progress before; 0: it is
- *     finished
+ * @param expireAt the time from which the upload is given up, if it makes no progress before; 0: it
+ *     is finished
  * @param chunks how many there are
  * @param length bytes of all chunks
  * @param checksum of all chunks
  */
 public record UploadState(long idleMillis, long expireAt, long chunks, long length, int checksum) {
 
-  /** Whether it belongs to a version of a key. */
+  /** Whether the upload belongs to a version of a key. */
   public boolean isFinished() {
     return expireAt == 0;
   }
 
-  /** The same, belonging to a version. */
+  /** This state as finished, belonging to a version. */
   public UploadState finished() {
     return new UploadState(idleMillis, 0, chunks, length, checksum);
   }
@@ -40,7 +40,7 @@ public record UploadState(long idleMillis, long expireAt, long chunks, long leng
   /**
    * Decodes a state.
    *
-   * @throws MalformedCommandException if the bytes are none
+   * @throws MalformedCommandException if the bytes are no state
    */
   public static UploadState decode(byte[] bytes) {
     try {

@@ -42,7 +42,7 @@
  *                  assumed mutation..., since?, reserves?   these three: since version 3
  *   step         = entry, acquire | keep | release | announce | withdraw
  *   part         = sha256(32) length(u32)                   bytes beside the log
- *   id           = high, low                                128 bits, made by who begins it; high
+ *   id           = high, low                                128 bits, made by its initiator; high
  *                                                           names the group that decides, if there
  *                                                           are several
  *   mutation     = key, put(value), expiry
@@ -64,9 +64,9 @@
  *                | lease(status, commit_ts, result..., notice...)
  * </pre>
  *
- * <p>What the requests do, and which outcome says what, is specified in the package {@code
- * io.kvorum.fsm.interpret}. A request about a session carries neither {@code once} nor {@code
- * next}, and a duplicate holds no duplicate.
+ * <p>The effects of the requests, and the meanings of the outcomes, are specified in the package
+ * {@code io.kvorum.fsm.interpret}. A request about a session carries neither {@code once} nor
+ * {@code next}, and a duplicate holds no duplicate.
  *
  * <p>Two protobuf messages laid end to end are one message that has the fields of both, so the
  * leader joins the commands that come together into one entry, and appends its clock hint, without
@@ -74,16 +74,17 @@
  * next} stands for a {@code once} with the session of the last request before it in the command
  * that has either, its sequence + 1 + skipped, and its acknowledged_below + acknowledged_more. The
  * last value of a field wins: a hint that a client wrote itself has no effect, and is refused if it
- * is more than a second ahead of the leader's clock; whoever has seen a timestamp and wants the log
- * to be past it sends a Clock. That has the same limit, unless it leaps.
+ * is more than a second ahead of the leader's clock; a client that has seen a timestamp and wants
+ * the log to be past it sends a Clock. A Clock has the same limit, unless it leaps.
  *
  * <p>Rules:
  *
  * <ol>
  *   <li>A command carries at least one request. Its requests are carried out in order, each with an
- *       outcome of its own; one that is refused leaves its neighbours alone.
- *   <li>The leader decodes a command before it enters the log and refuses what does not decode. A
- *       replica that meets bytes in its log that do not decode has damaged bytes and stops.
+ *       outcome of its own; a refused request leaves its neighbours alone.
+ *   <li>The leader decodes a command before it enters the log and refuses a command that does not
+ *       decode. A replica that meets bytes in its log that do not decode has damaged bytes and
+ *       stops.
  *   <li>A field, request, mutation or outcome that this version does not know makes a command or
  *       reply malformed if it says that it is of a known version. A meaning is added with a new
  *       version number only; a number once used is never used for something else.
@@ -91,17 +92,17 @@
  *       guessing would let it differ from the others.
  * </ol>
  *
- * <p>A command's version is the lowest one that knows all its requests. It is also the feature
+ * <p>A command's version is the lowest version that knows all its requests. It is also the feature
  * level that the group must have before its log may hold the command: see {@link
- * io.kvorum.fsm.interpret.FeatureLevel}. Clients write 1, and the leader appends the right one.
+ * io.kvorum.fsm.interpret.FeatureLevel}. Clients write 1, and the leader appends the right version.
  *
  * <p>Versions:
  *
  * <ul>
  *   <li>1, of the release 0.1.
  *   <li>2 adds RaiseLevel, values whose time to live begins with their commit, transactions over
- *       several groups (participants, Settled and Decide), Routes, what hands ranges over, and
- *       UploadParts. Of the release 0.2.
+ *       several groups (participants, Settled and Decide), Routes, the requests that hand ranges
+ *       over, and UploadParts. Of the release 0.2.
  *   <li>3 adds the kind of a Clock, BeginHistory, Lease, Staged, updates, assumed writes and the
  *       catalog of placement.
  * </ul>
