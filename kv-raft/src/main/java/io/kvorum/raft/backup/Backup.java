@@ -16,7 +16,7 @@ import java.util.List;
  */
 public record Backup(Path path, Commit last) {
 
-  /** The time of the last commit in it, by the clock of the group. */
+  /** The time of the last commit in the backup, by the clock of the group. */
   public Instant time() {
     return CommitTimes.time(last.timestamp());
   }

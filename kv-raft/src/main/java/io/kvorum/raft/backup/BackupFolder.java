@@ -11,20 +11,22 @@ import java.util.List;
 
 /**
  * Lists, verifies and prunes a folder of backups, of one group or of all groups of a store. No
- * replica is needed, and one may write into the folder meanwhile. Any thread; each call blocks.
+ * replica is needed, and a replica may write into the folder meanwhile. Any thread; each call
+ * blocks.
  */
 public final class BackupFolder {
 
   private BackupFolder() {}
 
-  /** Whether the directory is a backup or a folder of them, sound or not. */
+  /** Whether the directory is a backup or a folder of backups, sound or not. */
   public static boolean holdsBackups(Path dir) {
     return Folders.holdsBackups(dir);
   }
 
   /**
-   * The finished backups of a folder, group by group, the oldest first. It reads only their notes,
-   * and leaves out a backup whose note is damaged; {@link #verify} names that one.
+   * The finished backups of a folder, group by group, the oldest first. Reads only their {@code
+   * BACKUP} files, and leaves out a backup if that file is damaged; {@link #verify} reports such a
+   * backup.
    */
   public static List<Backup> list(Path folder) {
     return Folders.list(folder);
@@ -40,7 +42,8 @@ public final class BackupFolder {
   }
 
   /**
-   * Reads every file of one backup, parts of large values too, and every record of the store in it.
+   * Reads every file of one backup, including the blobs of large values, and every record of the
+   * store in it.
    *
    * @throws io.kvorum.api.StoreCorruptException naming the first file that was cut, changed or lost
    */
@@ -49,14 +52,16 @@ public final class BackupFolder {
   }
 
   /**
-   * Deletes old backups, and the kept commits that only they need. A backup stays if either limit
-   * keeps it. The oldest one that stays is read first; if it is damaged, the one before stays too.
+   * Deletes old backups, and the archived commits that only they need. A backup stays if either
+   * limit keeps it. The oldest remaining backup is read first; if it is damaged, the backup before
+   * it stays too.
    *
-   * @param keep so many of the newest backups of each group stay, 1 or more
-   * @param olderThan each moment of this age or less still restores; zero to go by the count alone
+   * @param keep how many of the newest backups of each group stay, 1 or more
+   * @param olderThan every point in time of this age or less can still be restored; zero to go by
+   *     the count alone
    * @return the directories of the deleted backups
    * @throws InvalidArgumentException if a limit is out of range, or this is no folder of backups
-   * @throws StoreLockedException if a backup of everything is still being written after ten seconds
+   * @throws StoreLockedException if a full backup is still being written after ten seconds
    */
   public static List<Path> prune(Path folder, int keep, Duration olderThan) {
     return Folders.prune(folder, keep, olderThan);

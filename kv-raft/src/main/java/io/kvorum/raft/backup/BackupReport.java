@@ -29,12 +29,12 @@ public final class BackupReport {
     this.warnings = List.copyOf(warnings);
   }
 
-  /** Whether no damage was found. The newest state and all {@link #spans} then restore. */
+  /** Whether no damage was found. The newest state and all {@link #spans} can then be restored. */
   public boolean isSound() {
     return problems().isEmpty();
   }
 
-  /** Each damage, with the name of its file. */
+  /** Each problem, with the name of the damaged file. */
   public List<String> problems() {
     return results.values().stream().flatMap(result -> result.problems().stream()).toList();
   }
@@ -45,8 +45,8 @@ public final class BackupReport {
   }
 
   /**
-   * The spans of time that restore in spite of any damage, the oldest first. In a folder of all
-   * groups they are made of moments that lie at most two minutes apart.
+   * The spans of time that can be restored in spite of any damage, the oldest first. In a folder of
+   * all groups a span consists of restore points that lie at most two minutes apart.
    */
   public List<Span> spans() {
     return spans;

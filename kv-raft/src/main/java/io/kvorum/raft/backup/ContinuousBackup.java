@@ -7,10 +7,11 @@ import java.util.Optional;
 
 /**
  * Copies every commit into a folder of backups, about a second after this replica has applied it.
- * So the store can be restored to any moment. It continues where an earlier one has ended, if the
- * replica's log still reaches that far; otherwise it begins with a new backup of everything. After
- * an error, such as a full disk, it tries again every few seconds. The replica itself is not
- * disturbed. A folder of another group is left as it is, and {@link #problem} says so.
+ * So the store can be restored to any point in time. Copying continues where an earlier continuous
+ * backup has ended, if the replica's log still reaches that far; otherwise it begins with a new
+ * full backup. After an error, such as a full disk, copying is retried every few seconds. The
+ * replica itself is not disturbed. A folder of another group is left as it is, and {@link #problem}
+ * says so.
  *
  * <p>Thread-safe.
  */
@@ -29,15 +30,14 @@ public abstract class ContinuousBackup implements AutoCloseable {
   public abstract LogPosition reached();
 
   /**
-   * The reason why no commits are copied at the moment, or else why the last backup of everything
-   * has failed. A disk that hangs for 15 seconds counts. Empty while all is well.
+   * The reason why no commits are copied at the moment, or else why the last full backup has
+   * failed. A disk that hangs for 15 seconds counts as a failure. Empty while all is well.
    */
   public abstract Optional<KvException> problem();
 
   /**
-   * Copies the commits that this replica has applied by now, and ends. A backup of everything that
-   * is being written is broken off; if it is the first one, nothing can be restored yet.
-   * Idempotent.
+   * Copies the commits that this replica has applied by now, and ends. A full backup in progress is
+   * cancelled; if it is the first backup, nothing can be restored yet. Idempotent.
    */
   @Override
   public abstract void close();

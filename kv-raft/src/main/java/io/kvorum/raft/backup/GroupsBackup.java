@@ -6,9 +6,9 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Copies every commit of all groups of a store into one folder, and notes a moment at which all
- * groups can be restored together: once a minute, and when it is closed. For that, writes wait for
- * a few messages. After an error, such as a full disk, it tries again every few seconds.
+ * Copies every commit of all groups of a store into one folder, and records a restore point, to
+ * which all groups can be restored together: once a minute, and on close. For that, writes wait for
+ * a few messages. After an error, such as a full disk, copying is retried every few seconds.
  *
  * <p>Thread-safe.
  */
@@ -21,15 +21,15 @@ public abstract class GroupsBackup implements AutoCloseable {
    */
   protected GroupsBackup() {}
 
-  /** The newest moment that can be restored; empty as long as there is none. */
+  /** The newest restore point; empty as long as there is none. */
   public abstract Optional<Instant> reached();
 
-  /** The reason why the folder does not get further at the moment; empty while all is well. */
+  /** The reason why the backup makes no progress at the moment; empty while all is well. */
   public abstract Optional<KvException> problem();
 
   /**
-   * Notes a last moment, and ends. If the groups give none within ten seconds, {@link #problem}
-   * says so. Idempotent.
+   * Records a last restore point, and ends. If the groups do not provide one within ten seconds,
+   * {@link #problem} says so. Idempotent.
    */
   @Override
   public abstract void close();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.observe;
 
-/** The kinds of calls that a {@link TimeObserver} hears of, synchronous or not. */
+/** The kinds of calls that a {@link TimeObserver} is notified of, synchronous or not. */
 public enum Call {
   /** {@code put}. */
   PUT(true),
@@ -9,7 +9,7 @@ public enum Call {
   DELETE(true),
   /** {@code deletePrefix}. */
   DELETE_PREFIX(true),
-  /** {@code write} of several mutations, of one with an expiry, or of updates. */
+  /** {@code write} of several mutations, of one mutation with an expiry, or of updates. */
   WRITE(true),
   /** {@code putStream}, including the time to read the stream. */
   STREAM(true),

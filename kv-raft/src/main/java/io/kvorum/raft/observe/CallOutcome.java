@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The end of a call, named after the exceptions. */
 public enum CallOutcome {
-  /** It returned. */
+  /** The call returned. */
   SUCCESS,
   /** Other writes or transactions were faster. */
   CONFLICT,
@@ -26,7 +26,7 @@ public enum CallOutcome {
   UNKNOWN,
   /** The replica has failed. */
   FAILED,
-  /** It was refused for another reason, or the body of a transaction threw. */
+  /** The call was refused for another reason, or the body of a transaction threw. */
   REFUSED;
 
   /** The outcome for an exception; null if none was thrown. */

@@ -4,11 +4,11 @@ package io.kvorum.raft.observe;
 import java.util.Optional;
 
 /**
- * Hears of events on a replica that its owner may have to act on.
+ * Is notified of events on a replica that its owner may have to act on.
  *
  * <p>One thread makes all these calls, one after the other. A listener that is slow, or throws,
- * delays only itself. It does not hear of a state that has passed before its turn came, but of the
- * present one. It may call the replica, and may close it.
+ * delays only itself. The listener is told the present state, and misses a state that has passed
+ * before its turn came. The listener may call the replica, and may close it.
  */
 public interface NodeListener {
 
@@ -18,9 +18,9 @@ public interface NodeListener {
   default void failed(Throwable reason) {}
 
   /**
-   * Another replica leads the first group than before.
+   * The leader of the first group has changed.
    *
-   * @param leader its id, which may be this replica's own; empty while no leader is known
+   * @param leader the leader's id, which may be this replica's own; empty while no leader is known
    */
   default void leaderChanged(Optional<String> leader) {}
 
@@ -38,16 +38,16 @@ public interface NodeListener {
    * A further group of the node has stopped here, or did not start; see {@code KvGroup.failure}.
    * The node and its other groups go on.
    *
-   * @param group its name
+   * @param group the group's name
    */
   default void groupFailed(String group, Throwable reason) {}
 
   /**
-   * Another replica leads a further group of the node than before.
+   * The leader of a further group of the node has changed.
    *
-   * @param group its name
-   * @param leader its id, which may be this node's own; empty while no leader is known, and once
-   *     the group has stopped here or was removed
+   * @param group the group's name
+   * @param leader the leader's id, which may be this node's own; empty while no leader is known,
+   *     and once the group has stopped here or was removed
    */
   default void groupLeaderChanged(String group, Optional<String> leader) {}
 }

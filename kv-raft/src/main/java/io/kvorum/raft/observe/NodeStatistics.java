@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * The numbers of one replica and its group, read at one moment. Counts begin at the start of the
+ * The statistics of one replica and its group, read at one moment. Counts begin at the start of the
  * replica. Sizes are in bytes.
  *
  * @param replica its id
  * @param cluster the name of the cluster
- * @param certificateEnd when the certificate of this replica ends; empty without TLS
+ * @param certificateEnd when the certificate of this replica expires; empty without TLS
  */
 public record NodeStatistics(
     String replica,
@@ -30,12 +30,13 @@ public record NodeStatistics(
    *
    * @param leader the id of the leader; empty while none is known
    * @param isLeader whether this replica leads and takes writes
-   * @param elections votes of the group since it was made, failed ones included: Raft's term
+   * @param elections the elections of the group since it was founded, failed elections included:
+   *     Raft's term
    * @param leaderChanges how often this replica has found a leader
    * @param lastIndex of the last entry in this replica's log
    * @param appliedIndex of the last entry in this replica's store
    * @param behind the number of committed entries that each member lacks, as far as this replica
-   *     has heard; for itself, those that it has not applied
+   *     has heard; for itself, the entries that it has not applied
    */
   public record Raft(
       Optional<String> leader,
@@ -70,9 +71,9 @@ public record NodeStatistics(
    *
    * @param budget the whole budget
    * @param store native memory of the replicated stores, which all groups of the node share
-   * @param maxStore the part of the budget for that
+   * @param maxStore the part of the budget for the replicated stores
    * @param localStore native memory of the node-local store
-   * @param maxLocalStore the part of the budget for that
+   * @param maxLocalStore the part of the budget for the node-local store
    */
   public record Memory(
       long budget, long store, long maxStore, long localStore, long maxLocalStore) {}
@@ -83,8 +84,8 @@ public record NodeStatistics(
    * @param log files of the Raft log
    * @param checkpoints files of the checkpoints; many of them are shared with the store, and take
    *     no room of their own
-   * @param store files of the replicated store; in the first group of a node also those of large
-   *     values, which all its groups share
+   * @param store files of the replicated store; in the first group of a node also the files of
+   *     large values, which all its groups share
    * @param free the free space
    * @param reserve the free space below which writes are refused
    */

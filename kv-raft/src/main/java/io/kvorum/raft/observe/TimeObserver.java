@@ -5,8 +5,8 @@ package io.kvorum.raft.observe;
  * Gets the times of calls, log entries and fsyncs, in nanoseconds, for example to pass them to a
  * metrics library.
  *
- * <p>Many threads call these methods at once, in the middle of other calls. So they must be quick
- * and must not wait. An observer that throws is removed.
+ * <p>Many threads call these methods at once, in the middle of other calls. So the methods must be
+ * quick and must not wait. An observer that throws is removed.
  */
 public interface TimeObserver {
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Numbers, times, events and health of a replica, for those who operate it. {@link
+ * Statistics, timings, events and health of a replica, for its operators. {@link
  * io.kvorum.raft.observe.NodeStatistics} holds the numbers, a {@link
  * io.kvorum.raft.observe.TimeObserver} gets the time of each call, a {@link
- * io.kvorum.raft.observe.NodeListener} hears of events, and a {@link
+ * io.kvorum.raft.observe.NodeListener} is notified of events, and a {@link
  * io.kvorum.raft.observe.HealthAnswer} tells whether the replica can go on, or serve.
  *
  * <p>Everything here is known without asking another replica. Nothing depends on a metrics library:
