@@ -39,7 +39,7 @@ public final class BackupBlobs {
 
   private static final String DIRECTORY = "parts";
 
-  /** How much longer it rests than it works, because writes go on meanwhile. */
+  /** The ratio of pause to work in a copy. The copy pauses because writes go on meanwhile. */
   private static final int PAUSES = 4;
 
   private static final int SHOWN_KEYS = 20;
@@ -48,12 +48,15 @@ public final class BackupBlobs {
 
   private BackupBlobs() {}
 
-  /** How a blob is asked for among the files of a checkpoint, which has none of them itself. */
+  /**
+   * The path by which a blob is requested along with a checkpoint's files. A checkpoint itself
+   * contains no blobs.
+   */
   static String path(Blob blob) {
     return DIRECTORY + "/" + blob.sha256() + "." + blob.length();
   }
 
-  /** The blob that is asked for by this path; empty if it is that of a file. */
+  /** The blob that this path requests; empty if the path names an ordinary file. */
   static Optional<Blob> blob(String path) {
     Matcher matcher = PATH.matcher(path);
     return matcher.matches()
@@ -61,7 +64,7 @@ public final class BackupBlobs {
         : Optional.empty();
   }
 
-  /** Gives the bytes of a blob, or none if no replica has them; the taker compares them. */
+  /** Gives the bytes of a blob, or none if no replica has them; the caller verifies them. */
   interface Source {
     InputStream open(Blob blob) throws IOException;
   }
@@ -82,9 +85,9 @@ public final class BackupBlobs {
 
   /**
    * Adds blobs to a directory, which is made if it is needed; durable on return. A blob that the
-   * folder has unchanged becomes a link to it.
+   * folder has unchanged becomes a link to the existing file.
    *
-   * @return those that neither the folder nor a replica has
+   * @return the blobs that neither the folder nor a replica has
    */
   static Set<Blob> add(
       Set<Blob> wanted, Source source, Path folder, Path directory, Cancellation cancel)
@@ -131,7 +134,7 @@ public final class BackupBlobs {
     }
   }
 
-  /* Not every file system has links; without them each backup holds all of its blobs. */
+  /* Not every file system has links; without links each backup holds all of its blobs. */
   private static boolean isLinked(Blob blob, List<Path> earlier, Path link) {
     try {
       for (Path directory : earlier) {
@@ -188,7 +191,7 @@ public final class BackupBlobs {
     return log.path().resolveSibling(log.path().getFileName() + "." + DIRECTORY);
   }
 
-  /** The bytes of a blob, from the first directory that has them unchanged. */
+  /** The bytes of a blob, from the first directory that has an intact copy. */
   public static Optional<byte[]> find(Blob blob, List<Path> directories) throws IOException {
     for (Path directory : directories) {
       Path file = directory.resolve(blob.sha256());

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 /**
  * A backup, as its file {@code BACKUP} describes it.
  *
- * @param lostParts hashes of the parts that no replica had when it was taken
- * @param lostKeys the keys that need them
+ * @param lostParts hashes of the blobs that no replica had when it was taken
+ * @param lostKeys the keys that need these blobs
  */
 public record BackupNote(
     Backup backup, HistoryName history, Set<String> lostParts, List<byte[]> lostKeys) {
@@ -40,7 +40,7 @@ public record BackupNote(
 
   private static final String HEAD = "kvorum-backup 1\n";
 
-  /** Whether the directory is a backup, and not a folder of them. */
+  /** Whether the directory is a backup, and not a folder of backups. */
   static boolean isBackup(Path dir) {
     return Files.isRegularFile(dir.resolve(FILE)) && Files.isDirectory(dir.resolve("store"));
   }
@@ -139,7 +139,7 @@ public record BackupNote(
     }
   }
 
-  /** The same, and the parts of large values. */
+  /** Verifies the store's files and the blobs of large values. */
   void verify() {
     verifyStore();
     try {

@@ -38,7 +38,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
-/** What backups are taken from: the checkpoints and the log of a replica that runs. Thread-safe. */
+/** The source of backups: the checkpoints and the log of a running replica. Thread-safe. */
 public final class BackupSource implements LogSource {
 
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(2);
@@ -66,9 +66,9 @@ public final class BackupSource implements LogSource {
   /**
    * @param applied the last entry that can be read in the store; committed, therefore
    * @param isReady whether the replica keeps up with its group
-   * @param closing ends what is being written when the replica closes
+   * @param closing cancels running copies when the replica closes
    * @param parts where the bytes of large values are
-   * @param readers of this node, whose parts stay
+   * @param readers of this node, whose blobs are not deleted
    */
   public BackupSource(
       KvStateMachine stateMachine,
@@ -116,7 +116,10 @@ public final class BackupSource implements LogSource {
     return isReady.getAsBoolean();
   }
 
-  /** The first call waits briefly for a new group's id. During a rolling upgrade there is none. */
+  /**
+   * The first call waits briefly for a new group's id. During a rolling upgrade the group has no
+   * id.
+   */
   @Override
   public Lineage lineage() {
     Deadline deadline = Deadline.after(HISTORY_TIMEOUT);
@@ -152,7 +155,7 @@ public final class BackupSource implements LogSource {
 
   @Override
   public CheckpointExport.Source open() {
-    BlobReaders.Reader reader = readers.begin(); // before: what it refers to stays
+    BlobReaders.Reader reader = readers.begin(); // first, so that the referenced blobs stay
     try {
       return source(checkpoint(), reader);
     } catch (RuntimeException | Error e) {
@@ -163,10 +166,10 @@ public final class BackupSource implements LogSource {
 
   @Override
   public CheckpointExport.Source open(Consumer<Hold> behind) {
-    BlobReaders.Reader reader = readers.begin(); // before: what it refers to stays
+    BlobReaders.Reader reader = readers.begin(); // first, so that the referenced blobs stay
     try {
       behind.accept(new Held(checkpoint()));
-      // Held once more: the first hold stays, for the log behind it.
+      // A second hold: the first hold stays, to retain the log after the checkpoint.
       return source(Objects.requireNonNull(stateMachine.holdCheckpoint(HOLDER)), reader);
     } catch (RuntimeException | Error e) {
       reader.close();
@@ -177,7 +180,7 @@ public final class BackupSource implements LogSource {
   /**
    * Asks for a checkpoint at or above an index, and waits a few seconds for it.
    *
-   * @return whether it is there
+   * @return whether the checkpoint exists
    */
   public boolean awaitCheckpoint(long index) {
     if (!hasCheckpoint(index)) {
@@ -245,7 +248,7 @@ public final class BackupSource implements LogSource {
     }
   }
 
-  /** Writes the store into a stream, and the parts that it refers to. */
+  /** Writes the store into a stream, and the blobs that the store refers to. */
   void write(OutputStream out) {
     try (BlobReaders.Reader reader = readers.begin()) {
       BackupStream.write(store, this::open, out);

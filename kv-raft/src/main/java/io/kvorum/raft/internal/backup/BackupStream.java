@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A backup as a stream: that of a snapshot of the store, and before it the parts that the store
- * refers to, if there are any. The package specifies the bytes.
+ * A backup as a stream: a snapshot stream of the store, preceded by the blobs that the store refers
+ * to, if any. The package specifies the bytes.
  */
 final class BackupStream {
 
@@ -42,14 +42,14 @@ final class BackupStream {
   private BackupStream() {}
 
   /**
-   * Writes one, which is not closed.
+   * Writes a backup, and leaves the stream open.
    *
-   * @param parts gives the bytes of parts, as long as this runs
+   * @param parts gives the bytes of blobs until this call returns
    */
   static void write(CheckpointableStore store, BackupBlobs.Source parts, OutputStream out)
       throws IOException {
-    // What the snapshot refers to was there before it was taken, or has come meanwhile and is there
-    // still: a value stays for the retention, which is longer than this takes.
+    // A blob that the snapshot refers to either existed before the snapshot, or was added meanwhile
+    // and still exists: a value stays for the retention, which is longer than this call takes.
     Set<Blob> wanted = new LinkedHashSet<>();
     long unused = BlobReads.visit(store, wanted::add);
     try (MvccSnapshot snapshot = store.snapshot()) {
@@ -64,7 +64,7 @@ final class BackupStream {
     }
   }
 
-  /* Returns the parts that no replica has. */
+  /* Returns the blobs that no replica has. */
   private static Set<Blob> write(Set<Blob> wanted, BackupBlobs.Source parts, DataOutputStream out)
       throws IOException {
     out.write(MAGIC);
@@ -85,10 +85,10 @@ final class BackupStream {
   }
 
   /**
-   * Reads one, to its end.
+   * Reads a backup stream to its end.
    *
    * @param in must support marks
-   * @throws StoreCorruptException if a part was cut or changed
+   * @throws StoreCorruptException if a blob was cut or changed
    */
   static void read(InputStream in, CheckpointableStore store, LocalBlobs parts) throws IOException {
     in.mark(MAGIC.length);
@@ -125,7 +125,7 @@ final class BackupStream {
     try {
       return Blob.decode(encoded);
     } catch (MalformedCommandException e) {
-      return null; // its caller tells that as damage
+      return null; // the caller reports this as damage
     }
   }
 }

@@ -23,7 +23,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds one backup of everything to a folder. */
+/** Adds one full backup to a folder. */
 final class BackupWriter implements CheckpointExport.Note {
 
   private static final Logger LOG = LoggerFactory.getLogger(BackupWriter.class);
@@ -32,7 +32,7 @@ final class BackupWriter implements CheckpointExport.Note {
   private final Path folder;
   private final Cancellation cancel;
 
-  // Of the new backup.
+  // The timestamp of the new backup.
   private long timestamp;
   private Set<Blob> lost = Set.of();
 

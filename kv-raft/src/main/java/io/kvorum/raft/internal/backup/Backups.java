@@ -22,7 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Takes the backups of a replica that runs. Thread-safe. */
+/** Takes the backups of a running replica. Thread-safe. */
 public final class Backups implements Archivable, AutoCloseable {
 
   private static final Duration SHORTEST = Duration.ofMinutes(1);
@@ -39,10 +39,11 @@ public final class Backups implements Archivable, AutoCloseable {
   }
 
   /**
-   * Writes a backup of everything that the replica has applied into a folder, durably on return.
+   * Writes a full backup of all entries that the replica has applied into a folder, durably on
+   * return.
    *
    * @throws io.kvorum.api.StoreLockedException if another backup is being written there
-   * @throws KvException if it cannot be written; nothing of it stays
+   * @throws KvException if it cannot be written; nothing of the backup stays
    */
   public Backup take(Path folder) {
     source.checkAlone();
@@ -53,13 +54,15 @@ public final class Backups implements Archivable, AutoCloseable {
     return backup;
   }
 
-  /** Writes a backup of everything that the replica has applied into a stream. */
+  /** Writes a full backup of all entries that the replica has applied into a stream. */
   public void write(OutputStream out) {
     source.checkAlone();
     source.write(out);
   }
 
-  /** Writes a checkpoint into a folder, as {@link #take(Path)} does, and lets it go. */
+  /**
+   * Writes a checkpoint into a folder, as {@link #take(Path)} does, and releases the checkpoint.
+   */
   public static Backup write(CheckpointExport.Source checkpoint, Path folder, Cancellation cancel) {
     try (checkpoint) {
       return new BackupWriter(checkpoint, folder, cancel).write();
@@ -70,9 +73,9 @@ public final class Backups implements Archivable, AutoCloseable {
   }
 
   /**
-   * Begins to keep the commits in the folder, with a backup of everything now and that often.
+   * Starts to archive commits in the folder, with a full backup now and at the given interval.
    *
-   * @throws InvalidArgumentException if that is more often than once a minute, or the folder holds
+   * @throws InvalidArgumentException if the interval is less than a minute, or the folder holds
    *     something else
    */
   public LogArchiver keep(Path folder, Duration every) {
@@ -90,7 +93,7 @@ public final class Backups implements Archivable, AutoCloseable {
     return source.applied();
   }
 
-  /* whenKept hears of each time whose state the folder restores. */
+  /* whenKept is called with each time to which the folder can restore. */
   private LogArchiver keep(
       Path folder, Duration every, Runnable check, Consumer<Instant> whenKept) {
     ArgumentChecks.notNull(folder, "folder");
@@ -104,7 +107,7 @@ public final class Backups implements Archivable, AutoCloseable {
     return kept;
   }
 
-  /** Refuses backups of the first group alone from the moment in which it has routes. */
+  /** Refuses backups of the first group alone once that group has routes. */
   public void refuseAloneWhen(BooleanSupplier isSpread) {
     source.refuseAloneWhen(isSpread);
   }
@@ -131,7 +134,7 @@ public final class Backups implements Archivable, AutoCloseable {
   }
 
   /**
-   * Checks the time between two backups of everything.
+   * Checks the time between two full backups.
    *
    * @throws InvalidArgumentException if it is less than a minute
    */
@@ -142,7 +145,7 @@ public final class Backups implements Archivable, AutoCloseable {
     }
   }
 
-  /** Ends the continuous ones. */
+  /** Ends the continuous backups. */
   @Override
   public void close() {
     open.forEach(LogArchiver::close);

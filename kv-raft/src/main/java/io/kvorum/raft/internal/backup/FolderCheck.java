@@ -79,7 +79,8 @@ final class FolderCheck {
     return spans;
   }
 
-  /* From one backup to the next. A gap before that is no damage, unless its commits were kept. */
+  /* Checks the commits from one backup to the next. A gap before that is no damage, unless its
+   * commits were archived. */
   private Commit commits(RestorePlan plan, BackupNote base, @Nullable BackupNote next)
       throws IOException {
     RestorePlan.Walk walk =

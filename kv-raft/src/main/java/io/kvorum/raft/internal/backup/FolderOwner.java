@@ -15,7 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Decides whether a group may write into a folder of backups. The package gives the rules. */
+/** Decides whether a group may write into a backup folder. The package gives the rules. */
 final class FolderOwner {
 
   private FolderOwner() {}
@@ -23,7 +23,7 @@ final class FolderOwner {
   /**
    * Refuses a folder that holds something else than backups of this kind.
    *
-   * @param ofAll whether they are of all groups of a store, or of one group
+   * @param ofAll whether the backups are of all groups of a store, or of one group
    * @throws InvalidArgumentException naming the folder
    */
   static void checkKind(Path folder, boolean ofAll) {
@@ -39,7 +39,7 @@ final class FolderOwner {
   /**
    * Refuses a group that does not continue the newest history of a folder.
    *
-   * @param state how far the replica is that wants to write
+   * @param state the last commit of the replica that wants to write
    * @throws InvalidArgumentException naming the folder
    */
   static void checkHistory(RestorePlan plan, Lineage lineage, Commit state) throws IOException {
@@ -86,7 +86,7 @@ final class FolderOwner {
   }
 
   /*
-   * Backups from below feature level 3 have no id. The writer's last state without one must lie
+   * Backups from below feature level 3 have no id. The writer's last state without an id must lie
    * among their commits, or after them in both time and position. A group that began empty is later
    * in time and earlier in position.
    */

@@ -100,7 +100,7 @@ public final class Folders {
     }
   }
 
-  /** Keeps other writers out of a folder; waits a while for one that is at work. */
+  /** Keeps other writers out of a folder; waits a while for an active writer. */
   static DirectoryLock awaitLock(Path folder) throws IOException {
     Deadline deadline = Deadline.after(LOCK_TIMEOUT);
     while (true) {

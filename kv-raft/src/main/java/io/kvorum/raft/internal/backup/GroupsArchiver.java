@@ -36,13 +36,16 @@ import org.slf4j.LoggerFactory;
 /** Copies the logs of all groups into one folder, and notes common moments. Thread-safe. */
 public final class GroupsArchiver extends GroupsBackup {
 
-  /** The groups of a store, as the process that keeps them sees them. */
+  /** The groups of a store, as the process that archives them sees them. */
   public interface Groups {
 
-    /** What the first group of the node is kept from. */
+    /** The source from which the node's first group is archived. */
     Archivable first();
 
-    /** What each further group with routes is kept from, by name; the same while that works. */
+    /**
+     * The source of each further group with routes, by name. A source stays the same while it
+     * works.
+     */
     Map<String, Archivable> sources();
 
     /** The names of all further groups that have a replica here, with routes or without. */
@@ -77,7 +80,7 @@ public final class GroupsArchiver extends GroupsBackup {
   private final Map<String, LogArchiver> kept = new ConcurrentSkipListMap<>();
   private final Progress progress;
 
-  // Of one thread.
+  // Confined to one thread.
   private Map<String, Archivable> sources = Map.of(); // the first group has the empty name
   private SortedSet<String> omitted = new TreeSet<>();
 
@@ -99,7 +102,9 @@ public final class GroupsArchiver extends GroupsBackup {
     this.thread = Threads.create("kvorum-" + node + "-backup", this::run);
   }
 
-  /** Begins to keep all groups in the folder, with a backup of everything now and that often. */
+  /**
+   * Starts to archive all groups in the folder, with a full backup now and at the given interval.
+   */
   public static GroupsArchiver keep(
       String node,
       Groups groups,
@@ -114,8 +119,8 @@ public final class GroupsArchiver extends GroupsBackup {
   }
 
   /**
-   * Brings the folder to a moment that is later than this call, durably on return. Once a day it
-   * copies everything.
+   * Brings the folder to a moment that is later than this call, durably on return. Takes a full
+   * backup once a day.
    */
   public static Instant once(String node, Groups groups, Path folder) {
     FolderOwner.checkKind(folder, true);
@@ -154,7 +159,7 @@ public final class GroupsArchiver extends GroupsBackup {
         if (!isClosing()) {
           tell(e);
         }
-        // Each of the others goes on: only the moment waits for a group that is in trouble.
+        // The other groups continue: only the moment waits for a failing group.
         kept.values().removeIf(LogArchiver::isClosed);
         pause = AGAIN_MILLIS;
       }
@@ -163,7 +168,8 @@ public final class GroupsArchiver extends GroupsBackup {
     letGo();
   }
 
-  /* Without it, the commits since the moment before would be kept and could not be restored. */
+  /* Without a last moment, the commits since the previous moment would be archived but not
+   * restorable. */
   private void noteLastMoment() {
     if (reached != null) {
       Deadline deadline = Deadline.after(LAST_MOMENT);
@@ -195,7 +201,7 @@ public final class GroupsArchiver extends GroupsBackup {
         : new KvException("the groups are not kept in " + folder + ": " + DiskError.reason(e), e);
   }
 
-  /* A group that has got keys since the last time has to be kept before the moment. */
+  /* A group that has received keys since the last pass must be archived before the moment. */
   private Instant follow() throws IOException {
     while (true) {
       Map<String, Archivable> next = new HashMap<>(groups.sources());
@@ -237,7 +243,7 @@ public final class GroupsArchiver extends GroupsBackup {
     }
   }
 
-  /* Empty if the moment has a group that is not kept yet. */
+  /* Empty if the moment has a group that is not archived yet. */
   private Optional<Instant> noteMoment(Supplier<Deadline> deadline, Cancellation cancel)
       throws IOException {
     for (int tries = 0; tries < MOMENT_TRIES; tries++) {
@@ -286,7 +292,7 @@ public final class GroupsArchiver extends GroupsBackup {
     omitted = found;
   }
 
-  /* They are broken off when the folder is let go, and would be missing for ever. */
+  /* Releasing the folder cancels running full backups, which would then be missing for ever. */
   private void awaitBackups() {
     for (LogArchiver group : kept.values()) {
       while (group.isBackupDue()) {
@@ -319,7 +325,7 @@ public final class GroupsArchiver extends GroupsBackup {
     kept.clear();
   }
 
-  /** Waits; true once this is closing. */
+  /** Waits; true once the archiver is closing. */
   private boolean rested(long millis) {
     try {
       return closing.await(millis, TimeUnit.MILLISECONDS);

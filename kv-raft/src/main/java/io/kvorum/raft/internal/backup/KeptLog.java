@@ -41,7 +41,10 @@ final class KeptLog implements AutoCloseable {
   private final List<LogRun> earlier;
   private final List<Path> listing;
 
-  /** The files that a restore of the newest state reads, in the order of the next looks. */
+  /**
+   * The files that a restore of the newest state reads, in the order in which they are checked
+   * next.
+   */
   private final Deque<Path> needed;
 
   private LogRun run;
@@ -89,7 +92,7 @@ final class KeptLog implements AutoCloseable {
             : LogFile.at(folder, last).create(version());
   }
 
-  /* A group without a history is below feature level 3, and may go back to release 0.2. */
+  /* A group without a history is below feature level 3, and may be rolled back to release 0.2. */
   private int version() {
     return run.history().isNone() ? LogFile.FIRST_VERSION : LogFile.VERSION;
   }
@@ -108,7 +111,7 @@ final class KeptLog implements AutoCloseable {
     return new KeptLog(plan, tip.run(), tip.needed(), tip);
   }
 
-  /** Reads the commits since the newest backup; empty if further ones would not restore. */
+  /** Reads the commits since the newest backup; empty if further commits could not be restored. */
   static Optional<Tip> tip(RestorePlan plan, Cancellation cancel) throws IOException {
     Set<Path> needed = new LinkedHashSet<>();
     Optional<BackupNote> base =
@@ -178,7 +181,7 @@ final class KeptLog implements AutoCloseable {
     return !listing.equals(CheckpointExport.copies(folder));
   }
 
-  /** A file that the newest state needs and that is gone. Each call looks at the next few. */
+  /** A file that the newest state needs and that is gone. Each call checks the next few files. */
   Optional<Path> lostFile() {
     for (int i = Math.min(needed.size(), FILES_PER_LOOK); i > 0; i--) {
       Path file = needed.remove();
@@ -190,7 +193,7 @@ final class KeptLog implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Adds the next entry with its parts; false, without the entry, if a part is on no replica. */
+  /** Adds the next entry with its blobs; false, without the entry, if a blob is on no replica. */
   boolean add(LogReplay.Entry entry, BackupBlobs.Source parts, Cancellation cancel)
       throws IOException {
     if (writer.bytes() >= FILE_BYTES) {

@@ -42,7 +42,7 @@ public final class LogArchiver extends ContinuousBackup {
   private final Path folder;
   private final RegularBackups regular;
   private final Progress progress;
-  private final Runnable check; // throws if no more commits may be kept
+  private final Runnable check; // throws if no more commits may be archived
   private final Consumer<Instant> whenKept;
   private final Consumer<LogArchiver> whenClosed;
   private final Worker worker;
@@ -52,7 +52,7 @@ public final class LogArchiver extends ContinuousBackup {
   private volatile @Nullable KvException problem;
   private volatile boolean isAbandoned;
 
-  // Of the thread.
+  // Confined to the archiver's thread.
   private @Nullable DirectoryLock lock;
   private @Nullable KeptLog log;
   private LogSource.@Nullable Hold held;
@@ -76,7 +76,7 @@ public final class LogArchiver extends ContinuousBackup {
     this.worker = new Worker("kvorum-" + replica + "-backup", this::run);
   }
 
-  /** Begins to keep a group of other nodes, as one of all groups. */
+  /** Begins to archive a group of other nodes, as one of all groups. */
   public static LogArchiver ofRemote(String node, LogSource source, Path folder, Duration every) {
     FolderOwner.checkKind(folder, false);
     LogArchiver kept =
@@ -102,22 +102,22 @@ public final class LogArchiver extends ContinuousBackup {
         .or(regular.progress()::stall);
   }
 
-  /** Whether the commits from this timestamp up to {@link #reached} are kept without a gap. */
+  /** Whether the commits from this timestamp up to {@link #reached} are archived without a gap. */
   boolean reachesBackTo(long ts) {
     return sinceTs <= ts;
   }
 
-  /** A reason to stop waiting for commits to be kept. */
+  /** A reason to stop waiting for commits to be archived. */
   Optional<KvException> commitsFailure() {
     return Optional.ofNullable(problem).or(() -> progress.stall(HUNG));
   }
 
-  /** A reason to stop waiting for the backup of everything that is due. */
+  /** A reason to stop waiting for the full backup that is due. */
   Optional<KvException> backupFailure() {
     return commitsFailure().or(regular::problem).or(() -> regular.progress().stall(HUNG));
   }
 
-  /** Whether a backup of everything should be there by now, and is still missing. */
+  /** Whether a full backup should be there by now, and is still missing. */
   boolean isBackupDue() {
     return regular.isDue();
   }
@@ -126,7 +126,7 @@ public final class LogArchiver extends ContinuousBackup {
     return worker.isStopping();
   }
 
-  /* Of a copy of everything: it may take longer than whoever closes this can wait. */
+  /* Cancels a full backup, which may take longer than the caller of close can wait. */
   private boolean isBrokenOff() {
     return isClosed() || source.closing().isCancelled();
   }
@@ -152,7 +152,7 @@ public final class LogArchiver extends ContinuousBackup {
     }
     try {
       if (log != null) {
-        follow(); // what was applied before the close
+        follow(); // the entries applied before the close
       }
     } catch (IOException | RuntimeException e) {
       tell(e);
@@ -202,7 +202,7 @@ public final class LogArchiver extends ContinuousBackup {
     try {
       return current.add(entry, source::open, stepping(() -> isAbandoned));
     } catch (UnavailableException e) {
-      return false; // the part may be one that the store no longer refers to
+      return false; // the store may no longer refer to the blob
     }
   }
 
@@ -220,7 +220,7 @@ public final class LogArchiver extends ContinuousBackup {
     }
   }
 
-  /* When backups come or files go, the folder is judged again: it may have a new owner. */
+  /* When backups come or files go, the folder is judged again: the folder may have a new owner. */
   private KeptLog open() throws IOException {
     progress.step();
     KeptLog current = log;
@@ -241,12 +241,13 @@ public final class LogArchiver extends ContinuousBackup {
       lock = DirectoryLock.take(LogFile.directory(folder));
     }
     if (held == null) {
-      held = source.hold(); // before it looks how far the log reaches
+      held = source.hold(); // before checking how far the log reaches
     }
     return begin();
   }
 
-  /* Where the files end, if the log goes on there; else with a backup of everything. */
+  /* Resumes at the end of the log files if the log continues there; otherwise takes a full backup.
+   * */
   private KeptLog begin() throws IOException {
     RestorePlan plan = new RestorePlan(folder);
     FolderOwner.checkHistory(plan, source.lineage(), source.applied());
@@ -281,7 +282,7 @@ public final class LogArchiver extends ContinuousBackup {
     return source.holds(tip.end().last());
   }
 
-  /* A replica that starts again more often than that still gets its backups. */
+  /* A replica that restarts more often than the backup interval still gets its backups. */
   private static long ageOf(Path backup) throws IOException {
     long millis = Ticker.SYSTEM.epochMillis() - Files.getLastModifiedTime(backup).toMillis();
     return TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis));
@@ -337,7 +338,7 @@ public final class LogArchiver extends ContinuousBackup {
     held = null;
   }
 
-  /** Has it end soon; {@link #close} waits for it. */
+  /** Asks the archiver to end soon; {@link #close} waits for the end. */
   void stop() {
     worker.stop();
   }

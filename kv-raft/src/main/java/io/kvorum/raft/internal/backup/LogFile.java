@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file with committed entries of the log. The package specifies its bytes.
  *
- * @param begin its first entry is the one behind this
+ * @param begin the position just before the file's first entry
  */
 record LogFile(Path path, LogPosition begin) {
 
   static final int VERSION = 2;
 
-  /** The only one that release 0.2 reads. */
+  /** The only version that release 0.2 reads. */
   static final int FIRST_VERSION = 1;
 
   private static final Pattern NAME = Pattern.compile("log-(\\d{1,18})_(-1|\\d{1,18})");
@@ -80,7 +80,7 @@ record LogFile(Path path, LogPosition begin) {
    *
    * @param version 0 if the head is cut or damaged
    * @param last the last entry that was taken
-   * @param bytes where that ends in the file
+   * @param bytes where that entry ends in the file
    * @param isDamaged whether changed bytes follow; the beginning of a sound entry is no damage
    */
   record End(int version, LogPosition last, long bytes, boolean isDamaged) {}
@@ -191,7 +191,7 @@ record LogFile(Path path, LogPosition begin) {
     private final FileChannel channel;
     private long bytes;
 
-    /** Goes on behind the last whole entry, which ends at this offset, and cuts off the rest. */
+    /** Continues after the last whole entry, which ends at this offset, and cuts off the rest. */
     Writer(LogFile file, int version, long end) throws IOException {
       this.file = file;
       this.version = version;
@@ -247,7 +247,7 @@ record LogFile(Path path, LogPosition begin) {
       }
     }
 
-    /** Makes durable what was added. */
+    /** Makes the added entries durable. */
     void sync() throws IOException {
       channel.force(false);
     }

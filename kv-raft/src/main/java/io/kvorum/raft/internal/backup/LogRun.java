@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Commits that were kept without a gap: a line of the file {@code END}.
+ * Commits that were archived without a gap: a line of the file {@code END}.
  *
  * @param begin where its first log file begins
  * @param end everything up to here was durable
@@ -35,7 +35,7 @@ record LogRun(LogPosition begin, Commit end, HistoryName history) {
     return position.term() + " " + position.index() + " ";
   }
 
-  /** Whether it has kept the entry after this one. */
+  /** Whether the run contains the entry after this position. */
   boolean goesOnAfter(LogPosition position) {
     return Positions.leadsTo(begin, position) && Positions.isBehind(position, end.position());
   }

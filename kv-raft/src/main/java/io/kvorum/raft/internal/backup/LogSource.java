@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
 /** The checkpoints and the committed log of a group, on this node or on another one. */
 public interface LogSource {
 
-  /** Keeps the log behind a checkpoint, until it is closed. */
+  /** Retains the log after a checkpoint, until the hold is closed. */
   interface Hold extends AutoCloseable {
 
-    /** The log up to this index may go. To be called from time to time. */
+    /** The log up to this index may be purged. To be called from time to time. */
     void reached(long index);
 
     @Override
     void close();
   }
 
-  /** Ends a copy that is being written. */
+  /** Cancels a running copy. */
   Cancellation closing();
 
   /** Whether the replica is known to keep up with its group. */
@@ -44,15 +44,17 @@ public interface LogSource {
   /** An entry of the log; null if the log does not have it any more. */
   LogReplay.@Nullable Entry entry(long index) throws IOException;
 
-  /** The bytes of a part of a large value; none if no replica has them. */
+  /** The bytes of a blob of a large value; none if no replica has them. */
   InputStream open(Blob part);
 
   /** A checkpoint of everything that is applied by now, to be copied. */
   CheckpointExport.Source open();
 
-  /** The same, and gives the caller a hold of the log behind it. */
+  /**
+   * Opens a checkpoint to be copied, and gives the caller a hold on the log after the checkpoint.
+   */
   CheckpointExport.Source open(Consumer<Hold> behind);
 
-  /** Holds the log behind the newest checkpoint; null if there is none. */
+  /** Holds the log after the newest checkpoint; null if there is none. */
   @Nullable Hold hold();
 }

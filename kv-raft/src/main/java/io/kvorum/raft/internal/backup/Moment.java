@@ -12,10 +12,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A moment that was the same in all groups of a store. The package shows how a folder notes it.
+ * A global timestamp: a point in time that was the same in all groups of a store. The package shows
+ * how a folder notes it.
  *
  * @param ts the timestamp up to which each group is restored
- * @param firstTs the same for the first group of the nodes, which holds the routes
+ * @param firstTs the timestamp for the first group of the nodes, which holds the routes
  * @param groups names of the further groups that had routes
  */
 public record Moment(long ts, long firstTs, SortedSet<String> groups) {
@@ -34,16 +35,16 @@ public record Moment(long ts, long firstTs, SortedSet<String> groups) {
     return folder.resolve("first");
   }
 
-  /** Where those of another group are. */
+  /** Where the backups of another group are. */
   public static Path of(Path folder, String group) {
     return folder.resolve("groups").resolve(group);
   }
 
   /**
-   * The newest one of a folder at or before a timestamp.
+   * The newest moment of a folder at or before a timestamp.
    *
    * @throws InvalidArgumentException if there is none
-   * @throws StoreCorruptException if the file that names them was changed
+   * @throws StoreCorruptException if the file that lists the moments was changed
    */
   public static Moment newest(Path folder, long upTo) throws IOException {
     return new Moments(folder).newest(upTo);

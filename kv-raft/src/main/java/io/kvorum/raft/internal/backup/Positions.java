@@ -5,7 +5,7 @@ import io.kvorum.api.LogPosition;
 import java.util.Comparator;
 
 /**
- * Compares the log positions of a folder. A folder may hold several histories. A later one has
+ * Compares the log positions of a folder. A folder may hold several histories. A later history has
  * higher terms, and may have lower indexes.
  */
 final class Positions {

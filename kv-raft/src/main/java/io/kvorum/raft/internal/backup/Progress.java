@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Tells that a thread hangs in a folder of backups. That thread steps; any thread may ask. */
+/**
+ * Detects a thread that hangs in a backup folder. That thread reports its steps; any thread may
+ * query.
+ */
 final class Progress {
 
   private static final Duration STALLED = Duration.ofSeconds(15);

@@ -57,7 +57,10 @@ final class Pruning {
     return deleted;
   }
 
-  /** Keeps so many backups, and each moment since a timestamp. Returns the deleted backups. */
+  /**
+   * Keeps the given number of backups, and each moment since a timestamp. Returns the deleted
+   * backups.
+   */
   static List<Path> ofGroup(Path folder, int keep, long since) throws IOException {
     try (DirectoryLock lock = Folders.awaitLock(folder)) {
       CheckpointExport.deleteUnfinished(folder);

@@ -17,11 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds a backup of everything to a folder from time to time. Each one is written by a thread of its
- * own: that may take hours, and commits are kept meanwhile. After an error it tries again every few
- * seconds.
+ * Adds a full backup to a folder from time to time. Each backup has its own thread, because it may
+ * take hours and commits are archived meanwhile. A failed backup is retried every few seconds.
  *
- * <p>One thread begins and ends them; any thread may ask.
+ * <p>One thread begins and ends the backups; any thread may ask.
  */
 final class RegularBackups {
 
@@ -41,7 +40,7 @@ final class RegularBackups {
   private volatile boolean isBrokenOff;
   private volatile @Nullable KvException problem;
 
-  // Of the thread that begins them.
+  // Confined to the thread that begins the backups.
   private @Nullable Thread writer;
 
   RegularBackups(
@@ -54,13 +53,13 @@ final class RegularBackups {
     this.progress = new Progress(folder);
   }
 
-  /** The newest one in the folder was written so long ago. */
+  /** Records the age of the newest backup in the folder. */
   void found(long ageNanos) {
     lastNanos = Ticker.SYSTEM.nanos() - ageNanos;
     problem = null;
   }
 
-  /** Whether the next one should be there; it may be in the making. */
+  /** Whether the next backup is due; it may be in progress. */
   boolean isDue() {
     return Ticker.SYSTEM.nanos() - lastNanos >= everyNanos;
   }
@@ -74,7 +73,7 @@ final class RegularBackups {
     return progress;
   }
 
-  /** Begins one if it is due, unless one is being written. */
+  /** Begins a backup if one is due and none is in progress. */
   void follow() {
     boolean isWriting = writer != null && writer.isAlive();
     boolean rests = problem != null && Ticker.SYSTEM.nanos() - failedNanos < AGAIN_NANOS;
@@ -115,7 +114,7 @@ final class RegularBackups {
     problem = e instanceof KvException known ? known : new KvException(what, e);
   }
 
-  /** Breaks off the one that is being written, and waits until the folder is free. */
+  /** Cancels the backup in progress, and waits until the folder is free. */
   void breakOff() {
     Thread last = writer;
     if (last != null) {

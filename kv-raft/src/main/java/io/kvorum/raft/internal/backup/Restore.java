@@ -33,7 +33,7 @@ import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Fills an empty store from a backup, and a directory with the parts that the store refers to. */
+/** Fills an empty store from a backup, and a directory with the blobs that the store refers to. */
 public final class Restore {
 
   private static final Logger LOG = LoggerFactory.getLogger(Restore.class);
@@ -49,9 +49,9 @@ public final class Restore {
    *     Only a folder has more than one moment
    * @param scratch a name for a folder on the store's disk, which is gone on return
    * @return the last commit that the store holds now
-   * @throws InvalidArgumentException if there is no backup, or none that is old enough
+   * @throws InvalidArgumentException if there is no backup, or no backup that is old enough
    * @throws StoreCorruptException if a file was cut, changed or lost, naming it; or if the commits
-   *     before the wanted one are not in the folder
+   *     before the wanted commit are not in the folder
    */
   public static Commit fill(
       CheckpointableStore store, LocalBlobs parts, Path source, long upTo, Path scratch) {
@@ -89,7 +89,7 @@ public final class Restore {
   /**
    * The backups of one further group.
    *
-   * @param source a folder of all groups, or what {@link #fill} takes
+   * @param source a folder of all groups, or any source of {@link #fill}
    * @param first the lineage of the first group of the store that is to get the group
    * @throws InvalidArgumentException if there are none, or the folder is of another store
    */
@@ -111,7 +111,8 @@ public final class Restore {
     return own;
   }
 
-  /* The store links the table files that it installs. Damage to them must not reach the backup. */
+  /* The store links the table files that it installs. Damage to these files must not reach the
+   * backup. */
   private static void install(CheckpointableStore store, BackupNote backup, Path scratch) {
     try {
       Files.createDirectory(scratch);

@@ -24,12 +24,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which backup and which log files of a folder restore a moment. Restore, check, prune and
- * the writers all go by it. One thread.
+ * Decides which backup and which log files of a folder restore a moment. Restore, check, prune and
+ * the writers all follow this plan. One thread.
  *
  * <p>Invariants: (1) a moment is restored from the last sound backup, in the order of histories and
  * timestamps, that is not after it. (2) Commits that end before the moment restore it only if the
- * folder knows of no later ones.
+ * folder knows of no later commits.
  */
 final class RestorePlan {
 
@@ -114,7 +114,7 @@ final class RestorePlan {
         .reduce((earlier, later) -> later);
   }
 
-  /** Shows the kept entries after a backup, until they end or the visitor refuses one. */
+  /** Visits the archived entries after a backup, until they end or the visitor refuses one. */
   Walk walk(BackupNote base, LogFile.Visitor visitor) throws IOException {
     Walk walk = new Walk(base, visitor);
     walk.run();
@@ -173,8 +173,9 @@ final class RestorePlan {
     }
 
     /*
-     * Exact at a noted end. Elsewhere it may be some ticks high: a refused request takes none. It is
-     * low while a leader whose clock is behind commits above the ceiling of an earlier one.
+     * Exact at a noted end. Elsewhere the result may be some ticks high: a refused request takes
+     * none. The result is too low while a leader whose clock is behind commits above the ceiling of
+     * an earlier leader.
      */
     private long timestampAfter(LogReplay.Entry entry) {
       long ts = timestamp;
@@ -220,17 +221,17 @@ final class RestorePlan {
       return isStopped;
     }
 
-    /** Says where it has ended, for a message. */
+    /** Says where the walk has ended, for a message. */
     String ends() {
       return lastRead + " ends at " + CommitTimes.describe(timestamp);
     }
 
-    /** The reason why it has ended before the last commit that was kept. */
+    /** The reason why the walk has ended before the last commit that was archived. */
     Optional<String> damage() {
       return Optional.ofNullable(damage);
     }
 
-    /** The reason why its end is not the newest state of the folder; empty if it is. */
+    /** The reason why the end of the walk is not the newest state of the folder; empty if it is. */
     Optional<String> gap() {
       return damage()
           .or(

@@ -10,15 +10,15 @@
  *     BACKUP                   its last commit, its history, and the large values that it lacks
  *     store/...                the store's files; table files that two backups share are one file
  *     parts/SHA-256            bytes of large values that the store refers to; shared, too
- *   log/log-TERM_INDEX         what was committed after this position
+ *   log/log-TERM_INDEX         the entries committed after this position
  *   log/log-TERM_INDEX.parts/  bytes of large values that these commits refer to
  *   END                        how far the log files were durable
- *   LOCK, log/LOCK             held while a replica writes into the folder, or keeps commits there
+ *   LOCK, log/LOCK             held while a replica writes a backup or archives commits there
  *   unfinished-.../            being written, or left by a crash; the next backup deletes it
  * </pre>
  *
- * <p>The notes are ASCII, with decimal numbers. A reader skips lines of {@code BACKUP} that it does
- * not know; 0.2 writes only the first two.
+ * <p>The notes (metadata files) are ASCII, with decimal numbers. A reader skips lines of {@code
+ * BACKUP} that it does not know; 0.2 writes only the first two.
  *
  * <pre>
  *   BACKUP   := "kvorum-backup 1\n" "commit " timestamp "\n" "history " history "\n"
@@ -43,18 +43,19 @@
  * </pre>
  *
  * {@code command} has {@code length} bytes, as {@link io.kvorum.fsm.wire} specifies them; -1 is an
- * entry without one. Indexes rise by one. A file goes on where the one before it ends, and then its
- * name says that position. A run must reach its noted end. Beyond that, entries count as far as
- * they verify: there the writer was stopped. Version 1 lacks the first crc of an entry. It is
- * written below feature level 3, because release 0.2 reads no other. That release continues such a
- * file without noting its end, so changed bytes behind the noted end count as damage there.
+ * entry without one. Indexes rise by one. A file continues where the previous file ends, and then
+ * its name says that position. A run must reach its noted end. Beyond that, entries count up to the
+ * first that fails its checksum: the writer was stopped there. Version 1 lacks the first crc of an
+ * entry. Version 1 is written below feature level 3, because release 0.2 reads no other. That
+ * release continues such a file without noting its end, so changed bytes behind the noted end count
+ * as damage there.
  *
  * <p><b>Who may write.</b> The newest history in the notes owns the folder. A group may write if it
  * is in that history, or in a later one with the same first id and a higher term. So a position
  * names one entry in the whole folder. Backups without an id are compared by timestamps and
  * positions.
  *
- * <p>A folder of a store over several groups holds a folder as above for each of them, and the
+ * <p>A folder of a store over several groups holds a folder as above for each group, and the
  * moments to which all can be restored together:
  *
  * <pre>
@@ -71,8 +72,9 @@
  *
  * {@code crc} is the CRC32C of the line up to itself, in hexadecimal. The last line may end early:
  * there its writer was stopped. Each moment is a cut, see {@code io.kvorum.raft.internal.shard}:
- * what was decided before it is committed in all groups, and no group commits at or below it later.
- * So a transaction that is still prepared there was never decided, and a restore aborts it.
+ * every transaction that was decided before the cut is committed in all groups, and no group
+ * commits at or below it later. So a transaction that is still prepared there was never decided,
+ * and a restore aborts it.
  *
  * <p>A backup as a stream is a snapshot stream, see {@code io.kvorum.store.snapshot}. If the store
  * refers to bytes of large values, they come first:
@@ -83,17 +85,17 @@
  * </pre>
  *
  * <p><b>Restoring to a timestamp.</b> The sound backups are ordered by history, then by timestamp.
- * The last one that is not above the timestamp is installed. The commands of the log files behind
- * it are then carried out as a replica does it, up to the timestamp. The same entries on the same
+ * The last backup that is not above the timestamp is installed. The commands of the log files after
+ * that backup are then applied as on a replica, up to the timestamp. The same entries on the same
  * content give the same bytes (invariant T3 of {@link io.kvorum.fsm.interpret}), so the result is
  * the state of that moment.
  *
- * <p><b>What is not in a backup</b>: the members of the group, what replicas have promised each
- * other, and the node-local stores. The restored directory is that of a group of one, which other
- * replicas join. Its log goes on in a term that no replica of the old group can have reached, taken
- * from the clock. So an old directory that meets the new group is found to hold another log, and
- * stops. Sessions and locks of the old group are in a backup, and end by the time of the new log,
- * as they do when their owners are gone.
+ * <p><b>What is not in a backup</b>: the members of the group, the promises between replicas, and
+ * the node-local stores. The restored directory is that of a group of one, which other replicas
+ * join. Its log goes on in a term that no replica of the old group can have reached, taken from the
+ * clock. So an old directory that meets the new group is found to hold another log, and stops.
+ * Sessions and locks of the old group are in a backup, and end by the time of the new log, as they
+ * do when their owners are gone.
  */
 @NullMarked
 package io.kvorum.raft.internal.backup;

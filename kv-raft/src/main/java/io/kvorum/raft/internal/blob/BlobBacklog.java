@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The blobs that the store of one group refers to and this node lacks. {@link BlobRepair} works
- * them off in passes; any thread may ask how far it is.
+ * The blobs that the store of one group refers to and this node lacks. {@link BlobRepair} fetches
+ * them in passes; any thread may query the progress.
  *
- * <p>A lost blob is not waited for. Each pass asks for it again, and it stays lost while a member
- * is silent. Other members may have it, so a change of the members takes the verdict back.
+ * <p>A lost blob is not waited for. Each pass asks for it again, and the blob stays lost while a
+ * member is silent. Other members may have it, so a change of the members takes the verdict back.
  */
 public final class BlobBacklog {
 
@@ -40,7 +40,7 @@ public final class BlobBacklog {
   private int toldLost;
 
   /**
-   * @param replica as it stands in the log
+   * @param replica its name in the log
    * @param applied the index up to which the store has the log
    * @param others the other members
    * @param nanoTime as System.nanoTime
@@ -54,8 +54,9 @@ public final class BlobBacklog {
   }
 
   /**
-   * Whether a pass that began at or after this log index got all blobs, and no later one has lacked
-   * any for longer than the grace. A replica often gets the newest blobs after their references.
+   * Whether a pass that began at or after this log index got all blobs, and no later pass has
+   * lacked any for longer than the grace. A replica often gets the newest blobs after their
+   * references.
    */
   public synchronized boolean isDone(long index, Duration grace) {
     return heldIndex >= index
@@ -72,7 +73,7 @@ public final class BlobBacklog {
     return lost.size();
   }
 
-  /** Removes the blobs that the members of now do not hold. */
+  /** Removes the blobs that the current members do not hold. */
   public void dropLost(Set<Blob> blobs) {
     Set<String> members = others.get();
     synchronized (this) {
@@ -82,7 +83,7 @@ public final class BlobBacklog {
     }
   }
 
-  /** Notes that the blobs up to a log index are waited for; returns whether that is news. */
+  /** Notes that the blobs up to a log index are waited for; returns whether that index is new. */
   public synchronized boolean await(long index) {
     boolean isNews = index > Math.max(awaitedIndex, heldIndex);
     awaitedIndex = Math.max(awaitedIndex, index);
@@ -123,7 +124,7 @@ public final class BlobBacklog {
     }
   }
 
-  /** A blob of this pass is here now, or else it is lost. */
+  /** Records that a blob of this pass is now here, or is lost. */
   synchronized void settle(Blob blob, boolean isHere) {
     wanted.remove(blob);
     if (isHere) {

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Bounds the blobs of large values that a node has in memory while it writes them, for all its
- * groups. A write takes a share before it reads the bytes of a blob, and no second one while it
+ * groups. A write takes a share before it reads the bytes of a blob, and no second share while it
  * waits. So writes never wait for each other's shares for ever, and a value of any length passes.
  * Thread-safe.
  */
@@ -34,14 +34,14 @@ public final class BlobBudget {
     return blobs;
   }
 
-  /** The room of one blob. It is free again when everybody who uses it has released it. */
+  /** The memory for one blob. The share is free again when all its users have released it. */
   public final class Share {
 
     private final AtomicInteger users = new AtomicInteger(1);
 
     private Share() {}
 
-    /** Counts one more user; only somebody who uses it may do so. */
+    /** Counts one more user; only a current user of the share may do so. */
     void use() {
       users.incrementAndGet();
     }
@@ -55,7 +55,7 @@ public final class BlobBudget {
   }
 
   /**
-   * Waits for the room of one blob.
+   * Waits for memory for one blob.
    *
    * @throws OverloadedException if there is none before the deadline
    */

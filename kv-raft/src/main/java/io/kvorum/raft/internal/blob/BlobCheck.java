@@ -26,8 +26,8 @@ public final class BlobCheck {
    * Reads every blob.
    *
    * @param directory of the blobs
-   * @param stores of all groups of the node, which nobody has open
-   * @return as keys the number of blobs, as versions the number of those that no store refers to
+   * @param stores of all groups of the node, none of which is open
+   * @return as keys the number of blobs, as versions the number of blobs that no store refers to
    */
   public static StoreCheck.Report check(Path directory, List<Path> stores) throws IOException {
     Map<String, Blob> wanted = new LinkedHashMap<>();

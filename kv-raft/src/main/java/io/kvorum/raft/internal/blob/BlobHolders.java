@@ -24,8 +24,8 @@ import java.util.function.BiFunction;
 public record BlobHolders(BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask) {
 
   /**
-   * Completes when a majority of the voters holds what the log refers to up to an entry; fails with
-   * an {@link UnavailableException} if it does not.
+   * Completes when a majority of the voters holds the blobs that the log refers to up to an entry;
+   * fails with an {@link UnavailableException} if it does not.
    *
    * @param upload whose blobs count; 0: all
    */

@@ -9,14 +9,14 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Those who read large values or back them up on this node. What they read must stay. */
+/** The readers and backups of large values on this node. The blobs that they read must stay. */
 public final class BlobReaders {
 
   private final Map<Reader, Long> open = new ConcurrentHashMap<>();
 
   /**
-   * Keeps all blobs that are here, until the result is closed or says which ones it reads; to be
-   * called before it reads the store.
+   * Keeps all blobs that are here, until the result is closed or says which blobs it reads; to be
+   * called before the reader reads the store.
    */
   public Reader begin() {
     Reader reader = new Reader();
@@ -34,7 +34,7 @@ public final class BlobReaders {
     /**
      * Keeps only certain blobs from now on.
      *
-     * @param blobs shows them to the given consumer
+     * @param blobs passes the blobs to the given consumer
      */
     public void keepOnly(Consumer<Consumer<Blob>> blobs) {
       LongStream.Builder digits = LongStream.builder();
@@ -48,13 +48,13 @@ public final class BlobReaders {
     }
   }
 
-  /** Whether somebody keeps everything who had begun before this moment of System.nanoTime. */
+  /** Whether a reader that began before this value of System.nanoTime still keeps all blobs. */
   boolean keepAllSince(long nanoTime) {
     return open.entrySet().stream()
         .anyMatch(reader -> reader.getKey().kept == null && reader.getValue() - nanoTime < 0);
   }
 
-  /** The first digits of the hashes of the blobs that the others keep. */
+  /** The first digits of the hashes of the blobs that the other readers keep. */
   LongStream kept() {
     return open.keySet().stream()
         .flatMapToLong(
@@ -64,7 +64,7 @@ public final class BlobReaders {
             });
   }
 
-  /** Tells blobs apart, but for two among more than anybody has. */
+  /** The first digits of a hash. A collision is unlikely at any realistic number of blobs. */
   static long digits(String sha256) {
     return Long.parseUnsignedLong(sha256, 0, 2 * Long.BYTES, 16);
   }

@@ -25,30 +25,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * Implementation notes. When may a file go? A blob is wanted if the store of a group refers to it, or
- * if somebody is writing a value with it and was told that it is here. The second kind is not in any
- * store yet, and no clock tells how long a writer may take: it may have been paused. But a value begins
- * with an entry of the log, before its first blob is sent. So a round of deletion
+ * Implementation notes. When may a file be deleted? A blob is wanted if the store of a group refers
+ * to it, or if the writer of a value was told that the blob is here. The second kind is not in any
+ * store yet, and no clock tells how long a writer may take: the writer may have been paused. But a
+ * value begins with an entry of the log, before its first blob is sent. So a round of deletion
  *
- *   1. begins to remember what is stored from now on: that stays,
+ *   1. begins to remember the blobs that are stored from now on: they stay,
  *   2. catches up with each group: all values whose blobs were stored before have begun by now,
- *   3. reads what the stores refer to. If one of those values is still being written, the round ends.
+ *   3. reads the stores' references. If one of those values is still being written, the round ends.
  *
- * A blob that was stored before, and that no store refers to, is then wanted by nobody. A range of
- * keys may move from one group to another between two looks: it is in the new group before it leaves
- * the old one, so a second look that begins after the first has ended finds it. That look comes a while
- * later, which also leaves time to replicas that hold an older state and read here what they lack.
+ * A blob that was stored before, and that no store refers to, is then garbage. A range of keys may
+ * move from one group to another between two scans: the range is in the new group before it leaves
+ * the old one, so a second scan that begins after the first has ended finds it. That scan comes a
+ * while later, which also leaves time to replicas that hold an older state and read here the blobs
+ * that they lack.
  */
 
 /**
- * Keeps the blobs on this node in step with the stores of its groups: fetches those that are
- * missing, and deletes those that nobody wants any more. It has a thread of its own.
+ * Keeps the blobs on this node in step with the stores of its groups: fetches missing blobs, and
+ * deletes garbage blobs. Runs on its own thread.
  */
 public final class BlobRepair implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(BlobRepair.class);
 
-  /** Looks take this fraction of the time at most, however many blobs there are. */
+  /** Scans take this fraction of the time at most, however many blobs there are. */
   private static final int REST = 20;
 
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
@@ -66,8 +67,8 @@ public final class BlobRepair implements AutoCloseable {
   private final Semaphore woken = new Semaphore(0);
   private final Thread thread;
 
-  // Of the thread.
-  private Set<String> unwanted = Set.of(); // by the first look of a round
+  // Confined to the repair thread.
+  private Set<String> unwanted = Set.of(); // by the first scan of a round
   private Set<String> closedBefore = Set.of();
   private long lookingNanos; // in this turn
   private long lookedNanos; // when that began, or the last round ended
@@ -75,7 +76,7 @@ public final class BlobRepair implements AutoCloseable {
   /**
    * @param groups names of all groups that have data on this node, open or not
    * @param fetchEvery the pause between two searches for missing blobs
-   * @param deleteAfter the pause between the two looks of a round of deletion, and between rounds
+   * @param deleteAfter the pause between the two scans of a round of deletion, and between rounds
    */
   public BlobRepair(
       String node,
@@ -93,7 +94,7 @@ public final class BlobRepair implements AutoCloseable {
     this.thread = Threads.create("kvorum-" + node + "-parts", this::run);
   }
 
-  /** Begins; once. */
+  /** Starts the thread; call once. */
   public void start() {
     thread.start();
   }
@@ -103,7 +104,9 @@ public final class BlobRepair implements AutoCloseable {
     users.put(group, user);
   }
 
-  /** The store of the group is about to be closed. While it has data, no blob is deleted. */
+  /**
+   * The store of the group is about to be closed. While that store has data, no blob is deleted.
+   */
   public void remove(String group) {
     users.remove(group);
   }
@@ -124,7 +127,7 @@ public final class BlobRepair implements AutoCloseable {
     }
   }
 
-  /* Counts the time that it takes, without what somebody else is waited for. */
+  /* Counts the time that a scan takes, excluding waits for others. */
   private long look(BlobUser user, Consumer<Blob> visitor) {
     long begin = Ticker.SYSTEM.nanos();
     try {
@@ -138,7 +141,7 @@ public final class BlobRepair implements AutoCloseable {
     void run() throws IOException;
   }
 
-  /* Another replica may be away, or a store was just closed. Nobody was promised anything. */
+  /* Another replica may be away, or a store was just closed. No caller depends on this step. */
   private static void attempt(Step step) {
     try {
       step.run();
@@ -147,7 +150,7 @@ public final class BlobRepair implements AutoCloseable {
     }
   }
 
-  /* Returns whether it goes on. */
+  /* Returns whether the repair continues. */
   private boolean rest(long nanos) {
     try {
       return !closing.await(nanos, TimeUnit.NANOSECONDS);
@@ -156,7 +159,7 @@ public final class BlobRepair implements AutoCloseable {
     }
   }
 
-  /* The same, but it may be woken. */
+  /* Like rest, but can be woken early. */
   private boolean doze(long nanos) {
     try {
       if (woken.tryAcquire(nanos, TimeUnit.NANOSECONDS)) {
@@ -168,7 +171,7 @@ public final class BlobRepair implements AutoCloseable {
     }
   }
 
-  // ---- what is missing -------------------------------------------------------------------------
+  // ---- missing blobs ---------------------------------------------------------------------------
 
   private Set<Blob> missing(BlobUser user) {
     Set<Blob> missing = new LinkedHashSet<>();
@@ -194,7 +197,8 @@ public final class BlobRepair implements AutoCloseable {
         LOG.debug("a part of a large value is fetched later", e);
         failures++;
       }
-      // It leaves half of the disk and of the network to others, unless the replica is waited for.
+      // The repair leaves half of the disk and of the network to others, unless the replica is
+      // waited for.
       if (failures == FAILURES
           || !rest(user.backlog().isAwaited() ? 0 : Ticker.SYSTEM.nanos() - begin)) {
         return;
@@ -202,7 +206,7 @@ public final class BlobRepair implements AutoCloseable {
     }
   }
 
-  // ---- what nobody wants -----------------------------------------------------------------------
+  // ---- garbage blobs ---------------------------------------------------------------------------
 
   private void deleteUnwanted() throws IOException {
     long now = Ticker.SYSTEM.nanos();
@@ -214,7 +218,7 @@ public final class BlobRepair implements AutoCloseable {
       Optional<long[]> wanted = wanted();
       if (wanted.isPresent()) {
         unwanted = store.find(hash -> !isIn(wanted.get(), hash));
-        lookedNanos = Ticker.SYSTEM.nanos(); // who has begun to read by now may have seen more
+        lookedNanos = Ticker.SYSTEM.nanos(); // a reader begun by now may have seen more
       }
     } else if (!readers.keepAllSince(lookedNanos)) {
       Optional<long[]> wanted = wanted();
@@ -245,7 +249,7 @@ public final class BlobRepair implements AutoCloseable {
       }
     }
     if (!closed.isEmpty()) {
-      return Optional.empty(); // who knows what they refer to
+      return Optional.empty(); // their references are unknown
     }
     LongStream.Builder wanted = LongStream.builder();
     for (BlobUser user : all.values()) {

@@ -28,15 +28,15 @@ import java.util.function.Supplier;
 
 /**
  * Stores blobs on the voters of a group. A blob counts once a majority of them holds it durably.
- * The others get it too if they keep up; if not, they fetch it later. Thread-safe.
+ * The other voters get the blob too if they keep up; if not, they fetch it later. Thread-safe.
  */
 public final class BlobReplicator {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /*
-   * While a node has users to serve, large values rest for so many times as long as they take. Each byte
-   * goes to every replica, so the busiest one says how fast.
+   * While a node has users to serve, large values pause for this multiple of their working time.
+   * Each byte goes to every replica, so the busiest replica sets the pace.
    */
   private static final int REST = 3;
 
@@ -50,9 +50,9 @@ public final class BlobReplicator {
   private final Activity others = new Activity(); // on the other replicas
 
   /**
-   * @param voters tells who votes now
+   * @param voters returns the current voters
    * @param ask asks a replica of the group
-   * @param unreachable tells who could not be reached lately, with the reasons
+   * @param unreachable returns the replicas that could not be reached lately, with the reasons
    */
   public BlobReplicator(
       String self,
@@ -69,10 +69,10 @@ public final class BlobReplicator {
 
   /**
    * Waits until a majority of the voters holds all blobs of an upload. A replica that has lost its
-   * directory since it was sent one may lack it, and so may a new one.
+   * directory since it received a blob may lack that blob, and so may a new replica.
    *
    * @param index of the log entry that refers to the last blob
-   * @throws UnavailableException if it is not so at the deadline
+   * @throws UnavailableException if no majority holds them at the deadline
    */
   public void awaitHeld(long upload, long index, Deadline deadline) {
     BlobHolders holders = new BlobHolders(ask);
@@ -127,7 +127,7 @@ public final class BlobReplicator {
   }
 
   /**
-   * Whether a majority of those who vote now holds a blob. Voters may have changed since it was
+   * Whether a majority of the current voters holds a blob. Voters may have changed since it was
    * stored.
    */
   public boolean counts(Held held) {
@@ -179,7 +179,7 @@ public final class BlobReplicator {
     }
   }
 
-  /* Ends when a majority holds the blob, or nobody is left who may. */
+  /* Ends when a majority holds the blob, or no voter is left that might store it. */
   private CompletableFuture<Boolean> send(
       Held held, byte[] content, BlobBudget.Share share, Map<String, String> failures) {
     Voters now = voters.get();
@@ -213,7 +213,7 @@ public final class BlobReplicator {
     return end;
   }
 
-  /* Everybody who lacks it, but for those who hold the others up and are not needed. */
+  /* All voters that lack the blob, except slow voters that are not needed. */
   private Set<String> receivers(Voters now, Set<String> holders) {
     Set<String> all = new HashSet<>(now.current());
     all.addAll(now.previous());

@@ -9,17 +9,17 @@ import java.util.function.Consumer;
 public interface BlobUser {
 
   /**
-   * Waits until the store holds all that the group had committed when this was called.
+   * Waits until the store holds all entries that the group had committed when this was called.
    *
    * @return a timestamp at or above that of every large value whose writing had begun by then
    */
   long catchUp(Deadline deadline);
 
   /**
-   * Shows every blob that the store refers to.
+   * Visits every blob that the store refers to.
    *
-   * @return the timestamp with which the oldest large value began that is still being written;
-   *     {@link Long#MAX_VALUE} if there is none
+   * @return the timestamp at which the oldest unfinished upload began; {@link Long#MAX_VALUE} if
+   *     there is none
    */
   long visit(Consumer<Blob> visitor);
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** The blobs that this process keeps. Thread-safe. */
 public interface LocalBlobs {
 
-  /** Of a client, which has no directory: it reads each blob from a node, and keeps none. */
+  /** For a client, which has no directory: it reads each blob from a node, and keeps none. */
   LocalBlobs NONE =
       new LocalBlobs() {
         @Override

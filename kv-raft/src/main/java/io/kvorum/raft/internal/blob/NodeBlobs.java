@@ -22,9 +22,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * The blobs of large values on one node, for all its groups.
  *
  * @param budget of the blobs that this node has in memory for its callers
- * @param turns of those that it stores at the same time: more would gain nothing, and be in the way
- *     of others
- * @param unanswered how many blobs were sent to a node that it has not answered, by its name
+ * @param turns of the blobs that the node stores at the same time: more would gain nothing, and be
+ *     in the way of others
+ * @param unanswered how many blobs each node has been sent and has not answered, by node name
  * @param readers have large values open
  * @param reserve guards the disk
  * @param threads may wait for the disk
@@ -46,7 +46,7 @@ public record NodeBlobs(
   private static final long CLOSE_SECONDS = 10;
 
   /**
-   * Of a process that keeps these blobs.
+   * For a process that keeps these blobs.
    *
    * @param atOnce how many blobs of callers may be in memory
    */
@@ -64,8 +64,8 @@ public record NodeBlobs(
   }
 
   /**
-   * More blobs are not sent to a node that has not answered so many, if the others are enough. They
-   * leave room in memory for further ones.
+   * No more blobs are sent to a node with this many unanswered blobs, if the other nodes are
+   * enough. The limit leaves room in memory for further blobs.
    */
   int mostUnanswered() {
     return Math.max(1, Math.min(UNANSWERED, budget.blobs() - 1));
@@ -94,7 +94,7 @@ public record NodeBlobs(
         threads);
   }
 
-  /* What came over the network is compared with its name before it counts. */
+  /* Bytes from the network are verified against the blob's hash before they count. */
   static void compare(Blob blob, ByteBuffer content) {
     if (!content.hasRemaining() || !Blob.of(content).equals(blob)) {
       throw new StoreCorruptException("a part of a large value has arrived damaged", null);
@@ -112,7 +112,7 @@ public record NodeBlobs(
     }
   }
 
-  /** Waits for what is being written for other nodes, and writes nothing more for them. */
+  /** Waits for running writes for other nodes, and accepts no more. */
   @Override
   public void close() {
     threads.shutdown();

@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes files past the page cache, where the file system can. So large values do not drive out of
- * memory what others read, and the processor copies each byte once less. Thread-safe.
+ * Writes files past the page cache, where the file system can. So large values do not evict the
+ * pages of other readers, and the processor copies each byte once less. Thread-safe.
  */
 final class UncachedFiles {
 
   private static final Logger LOG = LoggerFactory.getLogger(UncachedFiles.class);
 
-  /** A multiple of the block of every file system; what is written at once. */
+  /** A multiple of the block of every file system; the size of one write. */
   private static final int BUFFER_BYTES = 1024 * 1024;
 
   private final int blockBytes;
@@ -51,7 +51,7 @@ final class UncachedFiles {
       } catch (IOException | UnsupportedOperationException e) {
         LOG.info("files in {} are written through the page cache: {}", file.getParent(), e);
         possible = false;
-        content = again; // if the disk is the reason, it says so once more
+        content = again; // if the disk is the cause, the error comes again
       }
     }
     DurableFiles.write(file, content);

@@ -11,7 +11,7 @@
  * </pre>
  *
  * <p>Values and groups share blobs that hold the same bytes. So a file is never changed, and no
- * file says whose it is: the groups' stores refer to blobs.
+ * file names its owner: the groups' stores refer to blobs.
  *
  * <p>Internal: may change in any release.
  */

@@ -18,20 +18,20 @@ import java.util.function.Supplier;
  */
 public final class BarrierCalls {
 
-  /** No leader holds up its writes for longer, for an owner that says nothing more. */
+  /** The longest that a leader pauses its writes for a silent owner of the barrier. */
   public static final long LONGEST_SILENCE_MILLIS = 4_000;
 
   /** Longer than the leader may take to answer. */
   private static final long ANSWER_MILLIS = 3_000;
 
-  /** After so long an entry is the better way: it finds a new leader by itself. */
+  /** After this time a log entry is the better way: it finds a new leader by itself. */
   private static final long CLOSE_MILLIS = 1_000;
 
   private final Supplier<String> leaders;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
 
   /**
-   * @param leaders tells who leads
+   * @param leaders returns the current leader
    * @param peers asks a replica
    */
   public BarrierCalls(
@@ -53,11 +53,11 @@ public final class BarrierCalls {
     return pause(Duration.ZERO);
   }
 
-  /** The same for a caller that may need so long until it says more. */
+  /** Pauses the writes for a caller that may stay silent for the given time. */
   public CompletableFuture<Pause> pause(Duration silence) {
     String leader = leaders.get();
     long millis = Math.min(silence.toMillis(), LONGEST_SILENCE_MILLIS);
-    // A pause like it may come first, and then as much time for the writes.
+    // An equally long pause may come first, and then as much time for the writes.
     return ask(leader, new PeerRequest.Pause(millis), ANSWER_MILLIS + 2 * millis)
         .thenApply(
             answer -> {
@@ -69,8 +69,8 @@ public final class BarrierCalls {
   }
 
   /**
-   * Has all later commits get higher timestamps than this one. The writes are held up further.
-   * Fails unless they were until now.
+   * Has all later commits get higher timestamps than this one. The writes stay paused. Fails unless
+   * they were paused until now.
    */
   public CompletableFuture<Void> bring(Pause pause, long to) {
     return tell(pause, to);

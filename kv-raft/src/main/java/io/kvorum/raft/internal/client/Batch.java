@@ -13,7 +13,7 @@ public final class Batch {
 
   private static final int MOST_MUTATIONS = 1_000;
 
-  /** With one more mutation, however long, it is still below what a group takes. */
+  /** With one more mutation, however long, a batch is still below the request limit of a group. */
   private static final long MOST_BYTES = 512 * 1024;
 
   private final List<Mutation> mutations = new ArrayList<>();
@@ -29,12 +29,12 @@ public final class Batch {
     return mutations.isEmpty();
   }
 
-  /** Whether it is to be sent before more is added. */
+  /** Whether the batch must be sent before more is added. */
   public boolean isFull() {
     return mutations.size() >= MOST_MUTATIONS || bytes >= MOST_BYTES;
   }
 
-  /** What has gathered; it is empty afterwards. */
+  /** Returns the gathered mutations, and empties the batch. */
   public List<Mutation> take() {
     List<Mutation> taken = List.copyOf(mutations);
     mutations.clear();

@@ -28,10 +28,10 @@ import java.util.List;
  */
 final class BlobWrite {
 
-  /* So many blobs are sent before the log refers to them. */
+  /* This many blobs are sent before the log refers to them. */
   private static final int REFERRED_AT_ONCE = 64;
 
-  /* A stream of less is not given the room of a blob. */
+  /* A shorter stream is not given the memory of a blob. */
   private static final int SHORT_BYTES = 64 * 1024;
 
   private final GroupWrites writes;
@@ -107,7 +107,7 @@ final class BlobWrite {
     showProgress();
   }
 
-  /* Or the log would give the value up. */
+  /* Without signs of progress the log would abandon the upload. */
   private void showProgress() {
     long idleNanos = Ticker.SYSTEM.nanos() - referredNanos;
     if (stored.size() >= REFERRED_AT_ONCE || idleNanos >= writes.uploadTimeToLive().toNanos() / 3) {
@@ -115,7 +115,7 @@ final class BlobWrite {
     }
   }
 
-  /* The next bytes of the value, as many as a blob has, or all that are left. */
+  /* The next bytes of the value, as many as a blob has, or all remaining bytes. */
   private byte[] read() {
     try {
       byte[] next = value.readNBytes(SHORT_BYTES);
@@ -137,7 +137,8 @@ final class BlobWrite {
     length += content.length;
   }
 
-  /* Has the log refer to what was stored, which counts still. */
+  /* Adds references to the stored blobs to the log, after making sure that a majority still holds
+   * each. */
   private void refer() {
     List<Blob> held = new ArrayList<>();
     for (BlobReplicator.Held each : stored) {

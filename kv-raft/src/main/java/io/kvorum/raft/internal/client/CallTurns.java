@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
 
 /*
  * Implementation notes. A run on top of pending writes begins at the snapshot of the callers before
- * it, and makes their writes before the body runs. So the body sees them as its own, and its state
- * is one that a serial order gives. At the commit they are taken out again and travel as assumed
- * writes. Such a run counts only if it commits: whatever else it returns or throws is dropped, and
- * the body runs again on committed state.
+ * it, and makes their writes before the body runs. So the body sees these writes as its own, and
+ * its state is one that a serial order gives. At the commit the pending writes are taken out again
+ * and travel as assumed writes. Such a run counts only if it commits: any other result or exception
+ * is dropped, and the body runs again on committed state.
  *
  * A run over several groups hands its writes on when it is decided. The next prepare then travels
- * right behind the commit that frees the locks. A call gets only the pending writes of the groups that
- * its last run has touched, and none if that run has read nothing.
+ * right behind the commit that frees the locks. A call gets only the pending writes of the groups
+ * that its last run has touched, and none if that run has read nothing.
  */
 
 /** The turns of one call of transact, see {@link Turns}. Used by one thread at a time. */
@@ -64,7 +64,7 @@ final class CallTurns<S, V extends TransactionView> {
     this.deadline = deadline;
   }
 
-  /** A body that takes longer than a turn would hold up others, and gain nothing. */
+  /** A body that takes longer than a turn would hold up other callers, and gain nothing. */
   void bodyTook(long nanos) {
     isTooSlow = nanos >= Turns.LONGEST_NANOS;
   }
@@ -128,7 +128,7 @@ final class CallTurns<S, V extends TransactionView> {
         parts.values().stream().map(OpenTransaction::request).toList();
     takesPending &=
         parts.containsKey(group) && requests.stream().allMatch(part -> part.readRanges().isEmpty());
-    // Its reads of pending writes would not show.
+    // The run's reads of pending writes would not show.
     boolean isBlind =
         !wasOnPending
             && parts.size() > 1
@@ -158,7 +158,7 @@ final class CallTurns<S, V extends TransactionView> {
             .toList());
   }
 
-  /** Shows the pending writes, if there are any, to a run whose body is about to begin. */
+  /** Shows the pending writes, if any, to a run whose body is about to begin. */
   void prepare(V run) {
     if (pending == null) {
       return;
@@ -176,9 +176,9 @@ final class CallTurns<S, V extends TransactionView> {
   }
 
   /**
-   * What a run on top of pending writes submits for each part; null if it must run again on
-   * committed state. A scan would be checked against the snapshot, and a read at its timestamp
-   * lacks those writes.
+   * The request that a run on top of pending writes submits for each part; null if the body must
+   * run again on committed state. A scan would be checked against the snapshot, and a read at its
+   * timestamp lacks those writes.
    */
   @Nullable Function<OpenTransaction, TransactionRequest> assuming(V run) {
     Map<GroupWrites, OpenTransaction> parts = backend.parts(run);

@@ -15,26 +15,29 @@ import java.util.function.Function;
 public interface Committer<V> {
 
   /**
-   * Submits what a run has read and wants to write.
+   * Submits the reads and writes of a run.
    *
-   * @param request what to submit for each of its parts
+   * @param request builds the request for each part of the run
    */
   GroupWrites.Submitted commit(
       V run, Function<OpenTransaction, TransactionRequest> request, Deadline deadline);
 
   /**
-   * Completes, and never fails, once the last run has sent all its requests: whatever is sent then
-   * comes behind them. With false if it has failed before that.
+   * Completes, and never fails, once the last run has sent all its requests: any later request is
+   * ordered after them. Completes with false if the run has failed before that.
    */
   default CompletableFuture<Boolean> sent() {
     return CompletableFuture.completedFuture(true);
   }
 
-  /** Whether the groups keep the keys of this call from younger ones, so that it needs no turn. */
+  /**
+   * Whether the groups keep the keys of this call from younger transactions, so that the call needs
+   * no turn.
+   */
   default boolean reserves() {
     return false;
   }
 
-  /** The call has ended, however. Any thread; may be repeated. */
+  /** The call has ended, with any outcome. Any thread; may be repeated. */
   default void end() {}
 }

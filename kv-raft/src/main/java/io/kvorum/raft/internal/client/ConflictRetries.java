@@ -32,17 +32,17 @@ final class ConflictRetries {
   }
 
   /**
-   * How long to wait before the next run, in nanoseconds: a random time, so that those who met do
-   * not meet again.
+   * How long to wait before the next run, in nanoseconds: a random time, so that conflicting
+   * transactions do not collide again.
    *
    * @param why the run was not committed
-   * @throws RuntimeException what the transaction ends with, if it is not run again
+   * @throws RuntimeException the transaction's final exception, if it is not run again
    */
   long pauseAfter(RuntimeException why) {
     return pauseAfter(why, BACKOFF);
   }
 
-  /** The same for a call that has reserved its keys. */
+  /** The pause for a call that has reserved its keys. */
   long shortPauseAfter(RuntimeException why) {
     return pauseAfter(why, RESERVED);
   }
@@ -63,8 +63,8 @@ final class ConflictRetries {
   }
 
   /**
-   * What the transaction ends with when a run could not even begin, or was not proposed: if that is
-   * because the deadline has passed, the conflict before says more.
+   * The transaction's final exception when a run could not even begin, or was not proposed: if that
+   * is because the deadline has passed, the previous conflict is more informative.
    */
   RuntimeException atDeadline(RuntimeException why) {
     return why instanceof UnavailableException && conflict != null && deadline.hasPassed()

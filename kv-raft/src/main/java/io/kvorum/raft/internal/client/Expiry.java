@@ -19,14 +19,14 @@ final class Expiry {
   private static final long YEAR_2100 = Instant.parse("2100-01-01T00:00:00Z").getEpochSecond();
 
   /**
-   * Nanoseconds since 1970 are a commit timestamp, too, some 800 years ahead. They are taken for
-   * what they are if that is no longer ahead than this.
+   * Nanoseconds since 1970 are a commit timestamp, too, some 800 years ahead. A value is recognised
+   * as nanoseconds if, read as such, it lies at most this far ahead.
    */
   private static final long NANOSECONDS_AHEAD_MILLIS = Duration.ofDays(366).toMillis();
 
   /**
-   * What is over for less than this is written, and gone at once: a short life may end while its
-   * writer is held up, which is no mistake.
+   * A value that expired less than this long ago is written, and gone at once: a short life may end
+   * while its writer is held up, which is no mistake.
    */
   private static final long HELD_UP_MILLIS = 10_000;
 
@@ -37,7 +37,7 @@ final class Expiry {
   private Expiry() {}
 
   /**
-   * Checks what is about to be written.
+   * Checks the expiries of mutations before they are written.
    *
    * @param now the timestamp that a commit would have now
    * @throws InvalidArgumentException if an expiry is over, or no commit timestamp
@@ -50,7 +50,7 @@ final class Expiry {
     }
   }
 
-  /** The same for one expiry; 0 is never over. */
+  /** Checks one expiry; 0 is never over. */
   static void check(long expireAt, long now) {
     if (expireAt == 0) {
       return;
@@ -73,7 +73,7 @@ final class Expiry {
     }
   }
 
-  /** Whether one of these is over now, but was not at the earlier timestamp. */
+  /** Whether one of the mutations has expired now, but had not at the earlier timestamp. */
   static boolean anyEndedSince(long earlier, List<Mutation> mutations, long now) {
     return mutations.stream()
         .anyMatch(

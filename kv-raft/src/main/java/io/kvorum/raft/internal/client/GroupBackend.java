@@ -28,15 +28,15 @@ public final class GroupBackend
   /**
    * The snapshot that a run reads.
    *
-   * @param isConfirmed whether it holds all that was acknowledged before, for certain
+   * @param isConfirmed whether it holds every write that was acknowledged before, for certain
    */
   public record Snapshot(long readTs, boolean isConfirmed) {}
 
   /**
    * {@inheritDoc}
    *
-   * <p>A leader asks nobody and waits for nothing: that the snapshot was the newest is found out
-   * when the transaction commits. Another replica lags behind, and asks for the newest one.
+   * <p>A leader asks no other replica and does not wait: the snapshot is validated when the
+   * transaction commits. Another replica lags behind, and asks for the newest snapshot.
    */
   @Override
   public CompletableFuture<Snapshot> begin(Deadline deadline) {
@@ -50,7 +50,7 @@ public final class GroupBackend
   /**
    * {@inheritDoc}
    *
-   * <p>A follower that keeps up asks nobody either.
+   * <p>A follower that keeps up asks no other replica either.
    */
   @Override
   public CompletableFuture<Snapshot> beginFirst(Deadline deadline) {

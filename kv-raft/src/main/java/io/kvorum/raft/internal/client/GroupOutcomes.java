@@ -23,9 +23,9 @@ import java.util.function.Function;
 
 /**
  * Finds out what became of a write. An outcome that the log has decided is read, linearizably.
- * While there is none the write may still be under way to the log, in a message that nobody
- * remembers; so the question then goes through the log itself, as a fence in the place of the
- * write. Whichever of the two the log has first is the outcome, on every replica and for good.
+ * While there is no outcome the write may still be under way to the log, in a forgotten message; so
+ * the question then goes through the log itself, as a fence in the place of the write. Whichever of
+ * the two the log has first is the outcome, on every replica and for good.
  */
 public final class GroupOutcomes {
 
@@ -73,7 +73,7 @@ public final class GroupOutcomes {
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(asOfARead(error)));
   }
 
-  /* Whether the question itself has reached the log is of no concern to who asks. */
+  /* The caller need not know whether its query has reached the log. */
   private static Throwable asOfARead(Throwable error) {
     Throwable cause = CompletionCause.of(error);
     return cause instanceof OutcomeUnknownException

@@ -33,10 +33,10 @@ public class GroupReads {
   private final Serving serving;
 
   /**
-   * Of a store.
+   * Creates the reads of a store.
    *
-   * @param store as a call with a deadline reads it: one that asks other nodes ends by then
-   * @param readers read it for the asynchronous calls
+   * @param store the reader for a call with a deadline; requests to other nodes end by then
+   * @param readers read the store for the asynchronous calls
    */
   public GroupReads(
       Function<Deadline, StoreReader> store,
@@ -51,7 +51,7 @@ public class GroupReads {
     this.serving = serving;
   }
 
-  /** Of the same store as another one. */
+  /** Creates reads of the same store as {@code other}. */
   GroupReads(GroupReads other, TimestampSource timestamps) {
     this(other.store, other.large, timestamps, other.readers, other.serving);
   }

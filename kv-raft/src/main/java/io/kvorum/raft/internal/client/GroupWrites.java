@@ -38,7 +38,7 @@ import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
-/** Submits writes to the log, and says with what they have ended. */
+/** Submits writes to the log, and reports their outcomes. */
 public final class GroupWrites {
 
   /** A body that begins on an older snapshot may count an expiry from a time long ago. */
@@ -53,7 +53,7 @@ public final class GroupWrites {
   private final BlobReplicator parts;
 
   /**
-   * @param now what a commit's timestamp would be about now
+   * @param now the approximate timestamp of a commit made now
    * @param parts stores the bytes of large values on the voters
    */
   public GroupWrites(
@@ -75,7 +75,7 @@ public final class GroupWrites {
   public record Submitted(
       Deadline deadline, PendingWrite.GiveUp giveUp, CompletableFuture<Commit> commit) {
 
-    /** Waits for it in the calling thread. */
+    /** Waits for the write in the calling thread. */
     public Commit await() {
       return Waiting.until(deadline, commit, giveUp::because);
     }
@@ -146,7 +146,7 @@ public final class GroupWrites {
     return stream(new StreamedPut(put, move), value, timeout);
   }
 
-  /** Puts references to parts in the place of the chunks of an upload, in the calling thread. */
+  /** Replaces the chunks of an upload with references to blobs, in the calling thread. */
   Commit replace(long upload, InputStream value, Duration timeout) {
     checkServing();
     return new BlobWrite(this, parts, timeout, new Relocation.Place(upload), value).run();
@@ -160,9 +160,9 @@ public final class GroupWrites {
   }
 
   /**
-   * Submits what a transaction has read and wants to write.
+   * Submits the reads and writes of a transaction.
    *
-   * @param request makes the request of it, once it is ready for the log
+   * @param request builds the request, once the transaction is ready for the log
    */
   public Submitted transaction(
       OpenTransaction open,
@@ -176,7 +176,8 @@ public final class GroupWrites {
    * Makes a transaction, or its part in this group, ready for the log: applies its updates if the
    * log cannot, and checks the expiries that it is about to write.
    *
-   * @return null if it can be written; if not, what it ends with, so that the body runs again
+   * @return null if the transaction can be written; otherwise an outcome that has the body run
+   *     again
    * @throws InvalidArgumentException if an expiry is over, or no commit timestamp
    */
   public @Nullable Submitted makeReady(OpenTransaction open, Deadline deadline) {
@@ -201,8 +202,8 @@ public final class GroupWrites {
   }
 
   /*
-   * Where nobody has written for long the newest snapshot is old, and so is an expiry that was
-   * counted from its timestamp. The body runs again, on a snapshot of now.
+   * In a group that has long been idle the newest snapshot is old, and so is an expiry that was
+   * counted from its timestamp. The body runs again, on a fresh snapshot.
    */
   private Submitted letTimePass(Deadline deadline) {
     Submitted clock = submit(new Request.Clock(0), deadline);
@@ -224,7 +225,8 @@ public final class GroupWrites {
                 }));
   }
 
-  /* Whoever asked for the outcome of the clock would take it for that of the transaction. */
+  /* A caller that asked for the outcome of the clock entry would mistake it for the transaction's.
+   * */
   private static KvException nothingWritten(RuntimeException ofClock) {
     return new UnavailableException("the group did not answer; nothing was written", ofClock);
   }
@@ -251,8 +253,8 @@ public final class GroupWrites {
   }
 
   /**
-   * Has the log carry out a request once, however often it is sent. Ends with its outcome, whatever
-   * that is, or fails as {@link Submitter#write} does.
+   * Has the log carry out a request once, however often it is sent. Completes with the request's
+   * outcome of any kind, or fails as {@link Submitter#write} does.
    */
   public PendingWrite carryOut(Request request, Deadline deadline) {
     ByteString encoded = Commands.request(request); // now: the caller may change its arrays later
@@ -308,24 +310,24 @@ public final class GroupWrites {
     boolean unused = level.has(FeatureLevel.NEWEST, deadline);
   }
 
-  /** The checks of what this node may write. */
+  /** The checks for this node's writes. */
   public ArgumentChecks checks() {
     return new ArgumentChecks(limits.valueBytes());
   }
 
-  /** The checks of what a lease may write: its batches are never staged. */
+  /** The checks for a lease's writes: its batches are never staged. */
   ArgumentChecks leaseChecks() {
     return new ArgumentChecks(limits.entryValueBytes());
   }
 
-  /** The longest value that is written as one. */
+  /** The longest value that is written in one piece. */
   int maxValueBytes() {
     return limits.valueBytes();
   }
 
   /*
    * Refuses to go on when the replica does not take calls any more. A large value does not count as
-   * a call: it would have itself rest for others.
+   * a call: it would otherwise throttle itself.
    */
   void checkServing() {
     serving.checkQuietly();

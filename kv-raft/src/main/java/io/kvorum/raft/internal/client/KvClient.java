@@ -254,7 +254,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
   // ---- prefixes ------------------------------------------------------------------------------
 
   /* One commit if one group holds all such keys. If not, the keys are deleted in many commits,
-   * because a group can only tell of a whole prefix that it was deleted. Returns the highest. */
+   * because a group can only report the deletion of a whole prefix. Returns the highest commit. */
   @Override
   public Commit deletePrefix(byte[] prefix) {
     transactions.refuseBeside("deletePrefix");
@@ -304,7 +304,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
     return target.submit(until -> target.writes().deletePrefix(prefix, until), false, deadline);
   }
 
-  /* The first key always, so that there is a commit to return. */
+  /* Always deletes the first key, so that there is a commit to return. */
   private Commit deleteEach(byte[] prefix, Deadline deadline) {
     byte[] first = prefix.length == 0 ? FIRST_KEY : prefix;
     Commit highest = commit(List.of(new Mutation.Delete(first)), deadline);
@@ -598,7 +598,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
         });
   }
 
-  /** A page needs one timestamp of all its groups, for its token. A list tells none. */
+  /** A page needs one timestamp of all its groups, for its token. A list reports no timestamp. */
   private enum Kind {
     LIST,
     PAGE
@@ -651,7 +651,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
     return pieces;
   }
 
-  /* The entry behind a page tells whether there is another one. */
+  /* The entry after a page shows whether there is another page. */
   private static int oneMore(int limit) {
     if (limit < 1 || limit == Integer.MAX_VALUE) {
       throw new InvalidArgumentException(
@@ -751,8 +751,8 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
   }
 
   /**
-   * Has this client of a closed replica, and all that was made of it, call the replica that has
-   * taken its place. A call that meets parts of both is refused by the closed one.
+   * Redirects this client of a closed replica, and all objects derived from the client, to the
+   * replacement replica. A call that meets parts of both replicas is refused by the closed replica.
    */
   public void redirect(KvClient next) {
     Set<KvClient> all = Objects.requireNonNull(family);

@@ -26,13 +26,13 @@ public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders reader
 
   private static final Duration PART_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The same from the store as one call sees it. */
+  /** These reads on the store as one call sees it. */
   LargeReads in(StoreReader ofCall) {
     return new LargeReads(ofCall, blobs, readers);
   }
 
   @Nullable LargeValue open(byte[] key, long ts) {
-    BlobReaders.Reader reader = readers.begin(); // before it looks what there is
+    BlobReaders.Reader reader = readers.begin(); // before reading the store
     try {
       LargeValue value = open(key, ts, reader);
       if (!(value instanceof StoredValue)) {

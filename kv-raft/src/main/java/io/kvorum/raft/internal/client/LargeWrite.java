@@ -31,7 +31,7 @@ public final class LargeWrite {
   public static final int CHUNK_BYTES = 240 * 1024;
 
   /**
-   * What a part holds at most: well below the longest command, which every part must fit, and as a
+   * The most chunks in a part: well below the longest command, which every part must fit, and as a
    * log entry just below a MiB, for the reason that {@code ProposalBatcher} gives.
    */
   public static final int PART_CHUNKS = 4;
@@ -119,7 +119,7 @@ public final class LargeWrite {
     return patiently(timeout, deadline -> writes.submit(request, deadline));
   }
 
-  /** Tells the log at once that nothing more will come; without that it finds out by itself. */
+  /** Tells the log at once that nothing more will come; otherwise the log finds out by itself. */
   static void abort(GroupWrites writes, long upload) {
     if (upload == 0) {
       return;
@@ -137,8 +137,8 @@ public final class LargeWrite {
   }
 
   /**
-   * Waits while too much is in flight, or a transaction locks the key, until the deadline; what was
-   * refused so has changed nothing.
+   * Waits while too much is in flight, or a transaction locks the key, until the deadline; an
+   * attempt refused for these reasons has changed nothing.
    */
   static Commit patiently(Duration timeout, Way way) {
     Deadline deadline = Deadline.after(timeout);

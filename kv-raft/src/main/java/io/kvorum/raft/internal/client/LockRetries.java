@@ -51,7 +51,7 @@ public final class LockRetries {
     this.scheduler = scheduler;
   }
 
-  /** Submits it; throws what the way throws the first time. */
+  /** Submits the write; an exception of the first attempt is thrown to the caller. */
   public GroupWrites.Submitted submit() {
     attempt();
     return new GroupWrites.Submitted(deadline, this::giveUp, result);

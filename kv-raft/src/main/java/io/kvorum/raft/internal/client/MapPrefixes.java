@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns of maps whose prefixes are nested: the outer one shows and clears the entries of the inner
- * one. It cannot refuse them, because it knows only the maps of this process. Thread-safe.
+ * Warns of maps whose prefixes are nested: the outer map shows and clears the entries of the inner
+ * map. This class cannot refuse such maps, because it knows only the maps of this process.
+ * Thread-safe.
  */
 public final class MapPrefixes {
 
@@ -34,7 +35,9 @@ public final class MapPrefixes {
     }
   }
 
-  /** An earlier prefix that overlaps a new one; null if there is none, or this one is not new. */
+  /**
+   * An earlier prefix that overlaps a new prefix; null if there is none, or the prefix is not new.
+   */
   @Nullable String nestedWith(String prefix) {
     if (count.get() >= MOST || !known.add(prefix)) {
       return null;

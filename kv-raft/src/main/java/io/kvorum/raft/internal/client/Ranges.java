@@ -9,7 +9,7 @@ public final class Ranges {
 
   private Ranges() {}
 
-  /** What is left of a range after a walk has passed this key. */
+  /** The remainder of a range after a walk has passed this key. */
   public static KeyRange after(KeyRange range, byte[] last, boolean reverse) {
     return reverse
         ? new KeyRange(range.start(), last)

@@ -14,8 +14,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the bytes of large values that went through the log to the files beside it, one value
- * after the other, while all of them can be read and written. Thread-safe.
+ * Moves the bytes of large values that went through the log into blob files, one value at a time,
+ * while all values stay readable and writable. Thread-safe.
  */
 public final class Relocation {
 
@@ -25,7 +25,7 @@ public final class Relocation {
   private final GroupWrites writes;
   private final Executor threads;
 
-  private @Nullable Progress progress; // guarded by this; null: nothing is under way or untold
+  private @Nullable Progress progress; // guarded by this; null: no run is active or unreported
 
   /**
    * @param threads may wait for long
@@ -37,14 +37,16 @@ public final class Relocation {
   }
 
   /**
-   * How far a run is.
+   * The progress of a run.
    *
-   * @param problem why it has ended early; null: it has not
+   * @param problem why the run has ended early; null: it has not
    */
   public record Progress(
       long values, long bytes, boolean isRunning, @Nullable RuntimeException problem) {}
 
-  /** Begins a run if none is under way, or tells how far it is. Its end is told once. */
+  /**
+   * Begins a run if none is under way, or reports its progress. The end of a run is reported once.
+   */
   public synchronized Progress run() {
     Progress now = progress;
     if (now == null) {
@@ -73,7 +75,7 @@ public final class Relocation {
         }
       }
     } catch (RuntimeException e) {
-      problem = e; // for whoever asks
+      problem = e; // reported to the caller
     }
     tell(new Progress(values, bytes, false, problem));
   }
@@ -82,7 +84,7 @@ public final class Relocation {
     return BlobReads.nextInStore(reads.store(), after, BlobStore.BLOB_BYTES);
   }
 
-  /* Returns false if nobody can read the value any more. */
+  /* Returns false if the value can no longer be read. */
   private boolean move(LargeReference large) {
     try (LargeValue value = reads.openInStore(large)) {
       if (value != null) {

@@ -35,12 +35,12 @@ public interface Router {
     /** The reads of the group that can answer for a key. */
     GroupReads readsOf(byte[] key, ReadOptions options);
 
-    /** The same for a range, in the order of the keys. */
+    /** The groups and reads for a range, in the order of the keys. */
     List<Piece> pieces(KeyRange range, ReadOptions options);
 
     /**
-     * Waits for one moment of some ranges. The result tells, for a key of them, the timestamp at
-     * which its group shows that moment.
+     * Waits for a consistent snapshot of some ranges. The result tells, for a key in these ranges,
+     * the timestamp at which its group shows that snapshot.
      */
     ToLongFunction<byte[]> snapshotOf(List<KeyRange> keys, ReadOptions options, Deadline deadline);
   }
@@ -58,8 +58,9 @@ public interface Router {
     /**
      * Submits a write, and names it as the whole store does.
      *
-     * @param way submits it once
-     * @param waitsForLocks whether it must be sent again while a transaction locks one of its keys
+     * @param way submits the write once
+     * @param waitsForLocks whether the write must be sent again while a transaction locks one of
+     *     its keys
      */
     Submitted submit(Function<Deadline, Submitted> way, boolean waitsForLocks, Deadline deadline);
 
@@ -73,7 +74,7 @@ public interface Router {
   /** Makes a call in this thread, and again while a group answers that its keys have moved. */
   <T extends @Nullable Object> T call(Deadline deadline, Function<Routing, T> call);
 
-  /** The same for a call that does not wait. */
+  /** The asynchronous form of {@link #call}. */
   <T extends @Nullable Object> CompletableFuture<T> callAsync(
       Deadline deadline, Function<Routing, CompletableFuture<T>> call);
 
@@ -98,6 +99,6 @@ public interface Router {
 
   StoreLeases leases();
 
-  /** Those of the maps that were made of this store. */
+  /** The prefixes of the maps that were created on this store. */
   MapPrefixes prefixes();
 }

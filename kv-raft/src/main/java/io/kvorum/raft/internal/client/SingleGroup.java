@@ -39,7 +39,7 @@ public final class SingleGroup implements Router, Router.Routing, Router.Target 
   private final MapPrefixes prefixes = new MapPrefixes();
 
   /**
-   * Of a group.
+   * Creates the router of a group.
    *
    * @param owner names this process as the owner of leases
    */
@@ -61,7 +61,7 @@ public final class SingleGroup implements Router, Router.Routing, Router.Target 
         new StoreLeases(owner, group.serving(), observation.lostLeases(), skipped, group.writes());
   }
 
-  /** A client with this router or another one, whose calls count as those of this group. */
+  /** A client with this router or another router, whose calls count as those of this group. */
   public KvClient client(Router router, Duration timeout) {
     return new KvClient(router, threads, observation.times(), timeout, null);
   }
@@ -178,7 +178,7 @@ public final class SingleGroup implements Router, Router.Routing, Router.Target 
 
   @Override
   public void checkOwns(byte[] key, Deadline deadline) {
-    // It holds all keys.
+    // The group holds all keys.
   }
 
   @Override

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface SpreadNews {
 
-  /** Completes when this process has heard of it. */
+  /** Completes when this process has heard of the routes. */
   CompletableFuture<?> heard();
 
   /**
@@ -20,6 +20,6 @@ public interface SpreadNews {
    */
   boolean isSpread(long seenTs);
 
-  /** Whether this process would have heard of it within the last two seconds. */
+  /** Whether this process would have heard of the routes within the last two seconds. */
   boolean isCurrent();
 }

@@ -24,8 +24,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * A request that is longer than a log entry of its group. Its bytes go into an upload, one entry at
- * a time. Then one short numbered request, {@link Request.Staged}, has it carried out. Only that
- * one can take effect, so only its outcome can be in doubt. Never blocks.
+ * a time. Then one short numbered request, {@link Request.Staged}, executes the staged request.
+ * Only this last request can take effect, so only its outcome can be in doubt. Never blocks.
  */
 final class StagedWrite {
 
@@ -55,7 +55,8 @@ final class StagedWrite {
 
   /**
    * Whether a request cannot go into the log as it is. A long value counts even if the entry has
-   * room for it: a replica of release 0.2 would refuse it, while the others store it.
+   * room for it: a replica of release 0.2 would refuse the value, while the other replicas store
+   * it.
    */
   static boolean isNeeded(Request request, ByteString encoded, WriteLimits limits) {
     return encoded.size() + CommandPart.NUMBER_BYTES > limits.commandBytes()
@@ -87,7 +88,7 @@ final class StagedWrite {
   }
 
   /**
-   * Begins; once. Throws and ends as {@link Submitter#write}.
+   * Starts the write; call once. Throws and ends as {@link Submitter#write}.
    *
    * @param requestLevel the feature level that the request itself needs
    */
@@ -115,7 +116,7 @@ final class StagedWrite {
     return write;
   }
 
-  /* Sends all from an offset on, and completes with the request that has it carried out. */
+  /* Sends all bytes from an offset on, and completes with the request that executes the upload. */
   private CompletableFuture<ByteString> send(long name, int offset) {
     if (hasFailed) {
       return CompletableFuture.failedFuture(
@@ -163,7 +164,8 @@ final class StagedWrite {
     return cause;
   }
 
-  /* A request in doubt either comes before this, or finds no upload. If this is lost, it expires. */
+  /* A request in doubt either comes before the abort, or finds no upload. If the abort is lost, the
+   * upload expires. */
   private void abort(long name) {
     CompletableFuture<Reply> unused =
         submitter.submit(Commands.of(new Request.AbortUpload(name)), Deadline.after(ABORT_TIMEOUT));

@@ -33,7 +33,7 @@ public final class StoreLeases implements LeaseLog {
   private volatile Runnable whenDetached = () -> {};
   private volatile Function<String, GroupWrites> groups;
 
-  /** Of one group. */
+  /** Creates the leases of one group. */
   public StoreLeases(
       String replica, Serving serving, LostLeases losses, SkippedTime skipped, GroupWrites writes) {
     this(replica, serving, losses, skipped, writes, keys -> List.of(ONLY_GROUP), group -> writes);
@@ -57,7 +57,7 @@ public final class StoreLeases implements LeaseLog {
   }
 
   /**
-   * Of the store whose routes this group holds.
+   * The leases of the store whose routes this group holds.
    *
    * @param sharded names the store as in {@link TransactionBackend#store}
    * @param groupsOf the groups that hold some keys

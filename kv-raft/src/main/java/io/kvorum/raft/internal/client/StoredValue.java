@@ -13,8 +13,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value that is read piece by piece: from records, which the walk over them pins, or from parts
- * that records refer to.
+ * A value that is read piece by piece: from records, which an open cursor pins, or from blobs that
+ * records refer to.
  */
 final class StoredValue extends LargeValue {
 

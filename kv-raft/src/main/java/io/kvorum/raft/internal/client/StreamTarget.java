@@ -3,18 +3,18 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.fsm.wire.Request;
 
-/** What becomes of a value that comes as a stream. */
+/** The destination of a value that comes as a stream. */
 interface StreamTarget {
 
-  /** Takes a short value as one. */
+  /** Takes a short value in one piece. */
   Request whole(byte[] value);
 
   /**
-   * Takes all that was uploaded.
+   * Takes the whole upload.
    *
-   * @param pieces how many chunks or parts there are
+   * @param pieces how many chunks or blobs there are
    * @param length of the value in bytes
-   * @param checksum of the chunks, or of the references to parts
+   * @param checksum of the chunks, or of the references to blobs
    */
   Request finish(long upload, long pieces, long length, int checksum);
 }

@@ -6,9 +6,9 @@ import io.kvorum.fsm.wire.Request;
 import java.util.List;
 
 /**
- * Which key gets a value that comes as a stream.
+ * The key that receives a value that comes as a stream.
  *
- * @param put the key and its expiry; its value counts for nothing
+ * @param put the key and its expiry; its value is ignored
  * @param move as in {@link Request.Received}; 0: a user writes the value
  */
 record StreamedPut(Mutation.Put put, long move) implements StreamTarget {

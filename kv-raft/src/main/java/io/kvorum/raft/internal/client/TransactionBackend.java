@@ -9,36 +9,39 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What transactions run on. Futures complete on threads that must not be held up.
+ * The store on which transactions run. Futures complete on threads that must not be held up.
  *
- * @param <S> where a run begins
- * @param <V> what the body sees
+ * @param <S> the start state of a run
+ * @param <V> the transaction as the body sees it
  */
 public interface TransactionBackend<S, V extends TransactionView> {
 
-  /** Where a run begins, the first one or one after a conflict. */
+  /** The start state of a run: the first run, or a run after a conflict. */
   CompletableFuture<S> begin(Deadline deadline);
 
-  /** The same for the first run, which may begin on a state that is a little older. */
+  /** The start state of the first run, which may begin on a state that is a little older. */
   default CompletableFuture<S> beginFirst(Deadline deadline) {
     return begin(deadline);
   }
 
-  /** Where a run begins that reads the group of a key at a timestamp that was read here before. */
+  /**
+   * The start state of a run that reads the group of a key at a timestamp that was read here
+   * before.
+   */
   S at(byte[] key, long readTs);
 
   /** The group that holds a key. */
   GroupWrites groupOf(byte[] key);
 
-  /** What a run has done in each group. */
+  /** The reads and writes of a run in each group. */
   Map<GroupWrites, OpenTransaction> parts(V run);
 
   /** Opens a transaction in the thread that is going to run its body. */
   V open(S start, Deadline deadline);
 
   /**
-   * Where a run that has nothing to commit should have begun: what it returns, or throws, must be
-   * of a state that was the newest. The same start if that was right.
+   * The state at which a run without writes should have begun: its result or exception must come
+   * from a state that was the newest. Returns the same start if that start was right.
    */
   CompletableFuture<S> confirm(S start, V run, Deadline deadline);
 
@@ -49,11 +52,12 @@ public interface TransactionBackend<S, V extends TransactionView> {
     return true;
   }
 
-  /** For one call. */
+  /** Creates the committer of one call. */
   Committer<V> committer();
 
   /**
-   * Whose writes are refused beside the body, see {@link io.kvorum.raft.internal.txn.RunningBody}.
+   * The store whose writes are refused beside the body, see {@link
+   * io.kvorum.raft.internal.txn.RunningBody}.
    */
   Object store();
 

@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of transact: runs the body until it commits, or its deadline passes. It waits for a turn
- * after a conflict, and before it would write a key on which others wait for theirs.
+ * One call of transact: runs the body until it commits, or its deadline passes. The call waits for
+ * a turn after a conflict, and before writing a key on which other calls wait for their turns.
  *
  * <p>Invariant: the result of a run, or a throwable of any type, reaches the caller only after the
  * run has committed or its reads are confirmed. A refusal of its writes counts as thrown by the
@@ -65,7 +65,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   /**
    * A run of the body that has ended.
    *
-   * @param end for the thread of the user: returns what the body returned, or throws what it threw
+   * @param end for the thread of the user: returns the body's result, or throws its exception
    */
   record Run<S, V extends TransactionView, T extends @Nullable Object>(
       S start, V transaction, Supplier<T> end, @Nullable Throwable thrown) {
@@ -75,7 +75,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
       return thrown == null && !transaction.isReadOnly();
     }
 
-    /** The same, which tells the listener that the body may have left. */
+    /** This run as committed. Its end notifies the listener that the body may have registered. */
     Run<S, V, T> committed(Commit commit) {
       Supplier<T> told =
           () -> {
@@ -262,9 +262,9 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   }
 
   /**
-   * Ends the call before its deadline, because nobody waits for it any more.
+   * Ends the call before its deadline, because no caller waits for it any more.
    *
-   * @return what the caller is to be told
+   * @return the exception for the caller
    */
   KvException giveUp(String why, @Nullable Throwable cause) {
     turns.giveUp();

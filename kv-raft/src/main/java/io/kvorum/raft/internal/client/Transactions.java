@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The transactions of a replicated store. Their bodies run in the calling thread, or on the node's
- * threads for code of users, of which a transaction holds none while it waits for others.
+ * threads for user code. A transaction holds none of these threads while it waits for others.
  */
 public final class Transactions {
 
@@ -34,13 +34,16 @@ public final class Transactions {
   /** The transactions over all groups, which take over once the first group has routes. */
   public interface Successor {
 
-    /** Null until this process knows that they have taken over. */
+    /** Null until this process knows that the transactions over all groups have taken over. */
     @Nullable Transactions known();
 
     /** See {@link SpreadNews#isSpread}. */
     boolean isSpread();
 
-    /** Finds out whether they have taken over, after a sign of it. Empty if they have not. */
+    /**
+     * Finds out whether the transactions over all groups have taken over, after a sign of it. Empty
+     * if they have not.
+     */
     CompletableFuture<Optional<Transactions>> find(Deadline deadline);
   }
 
@@ -59,12 +62,12 @@ public final class Transactions {
     this.counts = counts;
   }
 
-  /** The same, until others take over. */
+  /** These transactions, until the successor takes over. */
   public Transactions until(Successor next) {
     return new Transactions(backend, threads, counts, next);
   }
 
-  /** The store that they read and write. */
+  /** The store that the transactions read and write. */
   public StoreId storeId() {
     return backend.storeId();
   }
@@ -100,7 +103,7 @@ public final class Transactions {
     return caller.await(call.start(), deadline, call::giveUp);
   }
 
-  /** What the body or its listener throws completes the future, too. */
+  /** An exception of the body or its listener completes the future, too. */
   public <T extends @Nullable Object> CompletableFuture<T> transactAsync(
       Function<Transaction, T> body, Deadline deadline) {
     Successor next = successor;
@@ -169,7 +172,7 @@ public final class Transactions {
   }
 
   /**
-   * Refuses a write beside the body of one of them that runs in this thread.
+   * Refuses a write beside the body of one of these transactions that runs in this thread.
    *
    * @param call the name of the method that would write
    */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One write with updates that goes into the log of one group. It may be submitted again after a
  * refusal. Its {@link GroupWrites.Submitted} completes when the log has decided, whether or not the
- * conditions held; {@link #result} then tells which.
+ * conditions held; {@link #result} then says whether they held.
  */
 final class UpdateCall {
 
@@ -59,8 +59,9 @@ final class UpdateCall {
   }
 
   /**
-   * Whether the log of this group can apply it. If not, it must be a transaction. A new expiry
-   * rewrites the whole value, and only a transaction counts those bytes against the limits.
+   * Whether the log of this group can apply the write. If not, the write must be a transaction. A
+   * new expiry rewrites the whole value, and only a transaction counts those bytes against the
+   * limits.
    */
   private boolean suits(GroupWrites writes) {
     return !updates.isEmpty()
@@ -91,7 +92,7 @@ final class UpdateCall {
   /**
    * The result for the caller.
    *
-   * @param decided what the submitted write has completed with
+   * @param decided the result of the submitted write
    * @param group reads a value that is too long for an outcome
    */
   UpdateResult result(Commit decided, GroupReads group, Deadline deadline) {
@@ -107,7 +108,7 @@ final class UpdateCall {
             : refusal.found());
   }
 
-  /** The same without waiting. */
+  /** The asynchronous form of {@link #result}. */
   CompletableFuture<UpdateResult> resultAsync(Commit decided, GroupReads group, Deadline deadline) {
     Outcome.Unmet refusal = unmet;
     return refusal == null || !refusal.isLeftOut()

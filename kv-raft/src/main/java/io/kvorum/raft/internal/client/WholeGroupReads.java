@@ -25,7 +25,7 @@ public final class WholeGroupReads extends GroupReads {
   private final GroupReads reads;
   private final SpreadNews news;
 
-  /** Of the reads of the group alone. */
+  /** Wraps the reads of the group alone. */
   public WholeGroupReads(GroupReads reads, SpreadNews news) {
     super(reads, new Checked(reads.timestamps(), news));
     this.reads = reads;
@@ -39,7 +39,7 @@ public final class WholeGroupReads extends GroupReads {
     return found;
   }
 
-  /* A refusal may be of a value that has moved, too. */
+  /* A refusal may concern a value that has moved, too. */
   private <T extends @Nullable Object> T checked(Supplier<T> read) {
     try {
       return checked(read.get(), news);

@@ -20,7 +20,7 @@ public record WriteLimits(
     Duration sessionTimeToLive,
     Duration uploadTimeToLive) {
 
-  /** A command may be longer than its longest value by so much. */
+  /** A command may be longer than its longest value by this many bytes. */
   public static final int COMMAND_SLACK_BYTES = 1024 * 1024;
 
   /** The longest value that needs no {@link StagedWrite}. */

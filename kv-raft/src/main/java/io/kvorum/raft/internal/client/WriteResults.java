@@ -14,14 +14,16 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import java.time.Duration;
 
-/** What the state machine's outcome of a write is for its caller. */
+/**
+ * Translates the state machine's outcome of a write into a result or an exception for the caller.
+ */
 public final class WriteResults {
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   private WriteResults() {}
 
-  /** The commit of an outcome; throws the refusal that it is otherwise. */
+  /** The commit of an outcome; throws if the outcome is a refusal. */
   public static Commit commit(LogPosition position, Outcome outcome) {
     if (outcome instanceof Outcome.Committed committed) {
       return new Commit(committed.commitTs(), position);
@@ -59,7 +61,7 @@ public final class WriteResults {
     return new StartTooOldException(oldest);
   }
 
-  /** What a request that is sent again was answered, as far as it concerns the first time. */
+  /** The outcome of the first attempt, as far as the answer to a resent request shows it. */
   static RequestOutcome ofFirst(Outcome answer) {
     if (answer instanceof Outcome.SessionUnknown || answer instanceof Outcome.SequenceForgotten) {
       return new RequestOutcome.Forgotten();

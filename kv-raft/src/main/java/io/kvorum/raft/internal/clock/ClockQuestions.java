@@ -12,9 +12,9 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * Asks the other replicas what their clocks say, every ten seconds. In the first ten it asks those
- * that have not answered yet at every turn, so that a replica knows them when it begins to lead.
- * One thread; never blocks.
+ * Asks the other replicas for their clocks, every ten seconds. In the first ten seconds, each turn
+ * asks the replicas that have not answered yet, so that a replica knows their clocks when it begins
+ * to lead. One thread; never blocks.
  */
 public final class ClockQuestions {
 
@@ -40,7 +40,7 @@ public final class ClockQuestions {
     this.ask = ask;
   }
 
-  /** Takes a turn: asks if it is time, and compares what is known. */
+  /** Takes a turn: asks if it is time, and compares the known clocks. */
   public void turn() {
     long now = Ticker.SYSTEM.nanos();
     if (now - asked >= PERIOD_NANOS) {

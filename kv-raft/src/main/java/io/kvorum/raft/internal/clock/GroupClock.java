@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This host's clock, unless it is the one that is wrong; see the package. Thread-safe; telling the
+ * This host's clock, unless that clock is the wrong one; see the package. Thread-safe; telling the
  * time takes no lock.
  */
 public final class GroupClock {
@@ -22,10 +22,10 @@ public final class GroupClock {
   /** Clocks that are no further apart than this agree. */
   static final long TOLERANCE_MILLIS = 1_000;
 
-  /** How long a clock that no other one confirms must have been off before it is followed. */
+  /** How long a clock that no other clock confirms must have been off before it is followed. */
   static final long LONE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** An answer that took longer is taken only as long as there is no better one. */
+  /** An answer that took longer is used only until a better answer comes. */
   private static final long SLOW_ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long OLDEST_ANSWER_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -35,13 +35,16 @@ public final class GroupClock {
   private final LongSupplier epochMillis;
   private final LongSupplier nanoTime;
 
-  /** Counts for the log only. The clocks are compared without it, so it is no jump to them. */
+  /**
+   * Counts for the log only. The clocks are compared without it, so the skipped time is not taken
+   * for a jump.
+   */
   private final SkippedTime skipped;
 
   /* Written under this, by every comparison. */
   private volatile Reading agreed;
 
-  /** Where the log was when it was found ahead of the clocks; null while it is not. */
+  /** Where the log was when the log was found ahead of the clocks; null while it is not. */
   private volatile @Nullable Reading logAhead;
 
   // guarded by this
@@ -50,21 +53,21 @@ public final class GroupClock {
   private long offSince;
 
   /**
-   * What a clock has shown at a moment of this process.
+   * The value of a clock at a moment of this process.
    *
-   * @param doubt by how many milliseconds the moment may have been another one
+   * @param doubt the uncertainty of that moment, in milliseconds
    */
   private record Reading(long millis, long nanos, long doubt) {
     long at(long now) {
       return millis + TimeUnit.NANOSECONDS.toMillis(now - nanos);
     }
 
-    /** The same, but what another clock says if the difference may be none. */
+    /** The clock's value now, or {@code other} if the difference lies within the uncertainty. */
     long at(long now, long other) {
       return Math.abs(at(now) - other) <= doubt ? other : at(now);
     }
 
-    /** What it shows if it runs at half speed from then on. */
+    /** The clock's value if it runs at half speed from this reading on. */
     long slowedAt(long now) {
       return millis + TimeUnit.NANOSECONDS.toMillis(now - nanos) / 2;
     }
@@ -105,9 +108,9 @@ public final class GroupClock {
   }
 
   /**
-   * The log that this replica leads has come to this time. If that is ahead of the clocks, because
-   * one was wrong before, it can only wait for them; but it must not stand still, or nothing would
-   * expire.
+   * Reports the time that the log of this leader has reached. If that time is ahead of the clocks,
+   * because a clock was wrong before, the log can only wait for them; but its time must not stand
+   * still, or nothing would expire.
    */
   public synchronized void logIsAt(long logMillis) {
     long millis = logMillis - skippedMillis();
@@ -130,7 +133,7 @@ public final class GroupClock {
     }
   }
 
-  /** What this host's clock says, right or wrong: what other replicas are told. */
+  /** This host's clock, right or wrong, as it is reported to other replicas. */
   public long ownMillis() {
     return epochMillis.getAsLong();
   }
@@ -162,7 +165,7 @@ public final class GroupClock {
     tell(own - time, now, isAlone);
   }
 
-  /* Whether a clock that nobody confirms is followed. */
+  /* Whether an unconfirmed clock is followed. */
   private boolean mayLead(long own, long expected, long now) {
     return agree(own, expected) || (isOff && now - offSince >= LONE_NANOS);
   }

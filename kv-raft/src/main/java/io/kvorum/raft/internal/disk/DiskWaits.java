@@ -34,7 +34,7 @@ final class DiskWaits {
     this.write = write;
   }
 
-  /** Takes a sample; one that is not {@code punctual} makes no wait longer. */
+  /** Takes a sample; a sample that is not {@code punctual} makes no wait longer. */
   void tick(boolean punctual) {
     long now = write.getAsLong();
     if (now == seen) {
@@ -59,13 +59,13 @@ final class DiskWaits {
     return current;
   }
 
-  /** The sum of the slow waits since the last quick one. */
+  /** The sum of the slow waits since the last quick wait. */
   int slow() {
     return slowBefore + (current >= SLOW ? current : 0);
   }
 
   /**
-   * What a write would wait now: the longest wait of the last two timeouts, or that of the last
+   * How long a write would wait now: the longest wait of the last two timeouts, or that of the last
    * write. An older stall that quick writes have followed does not count.
    */
   int longest() {

@@ -36,7 +36,7 @@ public final class Fitness {
   private static final int STAND_BACK_TICKS = 3 * DiskWaits.TIMEOUT;
   private static final int LONGEST_PAUSE_TICKS = 30 * DiskWaits.TIMEOUT;
 
-  /** So many times quicker another disk must be. */
+  /** Another disk must be quicker by this factor. */
   private static final int MARGIN = 4;
 
   /** The group as this replica sees it. No method blocks. */
@@ -56,7 +56,7 @@ public final class Fitness {
     /** Moves leadership from this replica to the best of these. */
     CompletableFuture<Void> handOverTo(Set<String> successors);
 
-    /** Keeps this replica from beginning an election, or lets it again. */
+    /** Keeps this replica from beginning an election, or allows elections again. */
     void standBack(boolean back);
   }
 
@@ -93,7 +93,7 @@ public final class Fitness {
     this.tickMillis = Math.max(electionMillis, SHORTEST_TIMEOUT_MILLIS) / DiskWaits.TIMEOUT;
   }
 
-  /** Begins; once. It ends with the timer. */
+  /** Starts the checks; call once. They end with the timer. */
   public void start(Scheduler scheduler) {
     scheduler.every(
         TimeUnit.MILLISECONDS.toNanos(tickMillis),
@@ -160,7 +160,7 @@ public final class Fitness {
     }
   }
 
-  /* True if the others are to be asked now. */
+  /* True if the other replicas are to be asked now. */
   private synchronized boolean sample(long nowMillis) {
     // A late tick says that the process lacks the processor, and its writers may lack it too.
     boolean punctual = nowMillis - tickedMillis < 2 * tickMillis;
@@ -179,7 +179,7 @@ public final class Fitness {
     }
     leaderless = group.leader().isPresent() ? 0 : leaderless + 1;
     group.standBack(
-        wasUnfit && leaderless < STAND_BACK_TICKS); // it may be the only one that can win
+        wasUnfit && leaderless < STAND_BACK_TICKS); // it may be the only replica that can win
 
     pause = Math.max(0, pause - 1);
     boolean consults =
@@ -209,7 +209,7 @@ public final class Fitness {
     return better.keySet();
   }
 
-  /* An older version tells no wait. It never hands back either, so it counts as quick. */
+  /* An older version reports no wait. It never hands back either, so it counts as quick. */
   private boolean isFarQuicker(PeerAnswer.Condition other) {
     return Long.parseLong(other.fact(DISK_WAIT).orElse("0")) <= waitMillis() / MARGIN;
   }

@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Has all files of a node verified, one after the other, round after round. Thread-safe. */
+/** Verifies all files of a node, one after the other, round after round. Thread-safe. */
 public final class Scrubber {
 
   private static final long BYTES_PER_SECOND = 8L << 20;
@@ -26,7 +26,7 @@ public final class Scrubber {
   /** A shorter file costs the disk as much as one of this length. */
   private static final long LEAST_BYTES = 64L << 10;
 
-  /** The pause after a round is so many times as long as the round, within bounds. */
+  /** The pause after a round is this multiple of the round's duration, within bounds. */
   private static final int PAUSES = 20;
 
   private static final long SHORTEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -34,18 +34,23 @@ public final class Scrubber {
 
   /** The owner of some files. */
   public interface Owner {
-    /** A check for each file. It reads the file, acts on damage, and returns the bytes read. */
+    /**
+     * A check for each file. The check reads the file, acts on damage, and returns the bytes read.
+     */
     List<LongSupplier> checks() throws IOException;
   }
 
   private final Set<Owner> owners = new CopyOnWriteArraySet<>();
 
-  // Of the step that is under way: there is one at a time.
+  // Confined to the running step; there is one step at a time.
   private final Deque<Owner> round = new ArrayDeque<>();
   private final Deque<LongSupplier> checks = new ArrayDeque<>();
   private long roundNanos;
 
-  /** Begins with the parts of large values, and reads on their threads. It ends with the timer. */
+  /**
+   * Begins with the blobs of large values, and reads on their threads. Scrubbing ends with the
+   * timer.
+   */
   public static Scrubber start(Scheduler scheduler, BlobStore store, ExecutorService threads) {
     Scrubber scrubber = new Scrubber();
     scrubber.add(

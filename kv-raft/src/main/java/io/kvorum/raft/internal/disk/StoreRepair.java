@@ -30,7 +30,7 @@ import java.util.function.Function;
  * Replaces a damaged store while its replica runs. A checkpoint of another replica is opened beside
  * the store, brought to the same position from this replica's log, and installed.
  *
- * @param scratch a directory for this alone, on the disk of the store
+ * @param scratch a directory for the repair alone, on the disk of the store
  * @param copies has another replica take a checkpoint, by name
  * @param stores opens an empty store in a directory
  */
@@ -46,7 +46,7 @@ public record StoreRepair(
   private static final Duration APPLY_TIMEOUT = Duration.ofMinutes(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** The replica's applying waits for about so many entries. */
+  /** The replica's applying waits for about this many entries. */
   private static final long NEAR_ENTRIES = 200;
 
   /**

@@ -4,11 +4,11 @@
  *
  * <p><b>Fitness.</b> A replica is unfit to lead while its disk is slow, low on space, or holds a
  * damaged file ({@code Fitness}). An unfit leader hands over if the fit replicas are a majority
- * without it. Otherwise every write would need an unfit disk all the same. Slow means far slower
- * than that majority, so equally slow disks move nothing.
+ * without that leader. Otherwise every write would need an unfit disk all the same. Slow means far
+ * slower than that majority, so equally slow disks move nothing.
  *
- * <p><b>Scrubbing.</b> One {@code Scrubber} for each node reads table files, checkpoints and parts
- * at a bounded rate. A damaged part counts as missing, and is fetched. A damaged checkpoint is
+ * <p><b>Scrubbing.</b> One {@code Scrubber} for each node reads table files, checkpoints and blobs
+ * at a bounded rate. A damaged blob counts as missing, and is fetched. A damaged checkpoint is
  * taken anew. A damaged table file has no equal elsewhere, because each replica compacts by itself,
  * so the whole store is copied ({@code StoreRepair}). The log and the votes stay as they are.
  *

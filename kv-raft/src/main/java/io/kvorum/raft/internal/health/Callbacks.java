@@ -16,12 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls a user's listener, in a thread that does nothing else. The thread compares what is true
- * with what it has told: so nothing queues up behind a listener that is slow.
+ * Calls a user's listener, in a thread that does nothing else. The thread compares the current
+ * state with the state that it last reported, so no events queue up behind a slow listener.
  */
 public final class Callbacks implements AutoCloseable {
 
-  /** Nobody tells that a disk has filled, or that a leader was lost. */
+  /** A full disk and a lost leader raise no event, so they are polled. */
   private static final long LOOK_MILLIS = 1_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
@@ -38,14 +38,14 @@ public final class Callbacks implements AutoCloseable {
   private boolean woken;
   private boolean closed;
 
-  // Of the thread: what it has told.
+  // Confined to the listener's thread: the state that was last reported.
   private Optional<String> toldLeader = Optional.empty();
   private boolean toldLow;
   private final Map<String, Throwable> toldGroups = new HashMap<>();
   private Map<String, String> toldLeaders = Map.of();
 
   /**
-   * @param node as it stands in the log
+   * @param node its name in the log
    * @param failure why the replica has stopped, if it has
    */
   public Callbacks(
@@ -61,17 +61,22 @@ public final class Callbacks implements AutoCloseable {
     this.thread = Threads.create("kvorum-" + node + "-listener", this::run);
   }
 
-  /** Looks after further groups of the node, too: this tells which have failed, and why. */
+  /**
+   * Also watches the node's further groups; the supplier returns the failed groups, with the
+   * causes.
+   */
   public void watchOver(Supplier<? extends Map<String, Throwable>> failures) {
     groups = failures;
   }
 
-  /** Tells the leaders of further groups, too: this names each one that is known, by group. */
+  /**
+   * Also reports the leaders of further groups; the supplier returns each known leader, by group.
+   */
   public void watchLeaders(Supplier<? extends Map<String, String>> leaders) {
     groupLeaders = leaders;
   }
 
-  /** Begins; once. */
+  /** Starts the thread; call once. */
   public void start() {
     thread.start();
   }
@@ -87,7 +92,7 @@ public final class Callbacks implements AutoCloseable {
     return Thread.currentThread() == thread;
   }
 
-  /** The listener is told nothing more after the call that is under way. Does not wait for it. */
+  /** The listener gets no further call after the current one. Does not wait for that call. */
   @Override
   public synchronized void close() {
     closed = true;
@@ -142,7 +147,7 @@ public final class Callbacks implements AutoCloseable {
     }
   }
 
-  /* One that was started again may fail again. */
+  /* A group that was started again may fail again. */
   private void tellGroups(Map<String, Throwable> failed) {
     toldGroups.values().retainAll(failed.values());
     failed.forEach(

@@ -25,8 +25,8 @@ public final class CaughtUp {
 
   /*
    * Implementation notes. A replica that waits for a copy of the store knows its leader, but not
-   * how far the group is. So after a start, and after it has fallen behind, it finds a read point
-   * as a linearizable read does. The index that it has applied by then is the goal for its parts.
+   * the group's progress. So after a start, and after it has fallen behind, it finds a read point
+   * as a linearizable read does. The index that it has applied by then is the goal for its blobs.
    */
 
   /** A replica that is further behind than this has not caught up. */
@@ -39,10 +39,12 @@ public final class CaughtUp {
   /** The bytes of the large values of the group, on this node. */
   public interface Parts {
 
-    /** Why those up to an applied log index are not all here; empty if they are, or are lost. */
+    /**
+     * Why the blobs up to an applied log index are not all here; empty if they are, or are lost.
+     */
     Optional<String> lacking(long index);
 
-    /** The number of parts that no member holds. */
+    /** The number of blobs that no member holds. */
     int lost();
   }
 
@@ -58,7 +60,7 @@ public final class CaughtUp {
 
   /**
    * @param isAdmitted whether the directory holds all that the replica has promised
-   * @param absence who cannot be reached, as far as that is known already
+   * @param absence the replicas that cannot be reached, as far as that is known already
    */
   public CaughtUp(
       GroupServer server,
@@ -114,14 +116,14 @@ public final class CaughtUp {
         .map(why -> "the replica is catching up: " + why);
   }
 
-  /** The replica has just applied all that a linearizable read needs. */
+  /** The replica has just applied all entries that a linearizable read needs. */
   public void confirm() {
     if (isMember() && isAdmitted.getAsBoolean()) {
       goal.compareAndSet(UNKNOWN, applied.applied().index());
     }
   }
 
-  /** A remark on the parts that cannot be caught up with; empty if there are none. */
+  /** A remark on the blobs that cannot be fetched; empty if there are none. */
   String losses() {
     int lost = parts.lost();
     return lost == 0 ? "" : "; " + lost + " parts of large values are lost";

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.health;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What a replica counts from its start on. Thread-safe; counting takes no lock. */
+/** The counters of a replica since its start. Thread-safe; counting takes no lock. */
 public final class Counts {
 
   private final LongAdder leaders = new LongAdder();
@@ -16,7 +16,7 @@ public final class Counts {
     leaders.increment();
   }
 
-  /** A run of a transaction was not committed because of a write of somebody else. */
+  /** A run of a transaction was not committed because of a conflicting write. */
   public void conflict() {
     conflicts.increment();
   }

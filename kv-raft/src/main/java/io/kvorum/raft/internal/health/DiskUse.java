@@ -6,7 +6,7 @@ import io.kvorum.raft.observe.NodeStatistics;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
-/** What a replica keeps on its disk. Thread-safe. */
+/** The disk usage of a replica. Thread-safe. */
 public final class DiskUse {
 
   private final FolderSize log;
@@ -19,7 +19,7 @@ public final class DiskUse {
    * @param log the folder of the Raft log's files
    * @param checkpoints the folder that holds all checkpoints
    * @param parts the folder of large values; missing in all groups of a node but the first
-   * @param store tells how long the files of the replicated store are together
+   * @param store returns the total size of the replicated store's files
    */
   public DiskUse(Path log, Path checkpoints, Path parts, LongSupplier store, DiskReserve reserve) {
     this.log = new FolderSize(log);

@@ -13,12 +13,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long the files in a folder are together. Somebody may add and delete files meanwhile; a
- * folder that is missing has none. Thread-safe.
+ * The total size of the files in a folder. Files may be added and deleted meanwhile; a missing
+ * folder counts as empty. Thread-safe.
  */
 final class FolderSize {
 
-  /** Many ask for metrics every few seconds, and the folder may hold thousands of files. */
+  /** Metrics are often polled every few seconds, and the folder may hold thousands of files. */
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final Path folder;

@@ -7,9 +7,9 @@ import java.util.Optional;
 /** The further groups of a node, as its first group sees them. No method blocks. */
 public interface FurtherGroups {
 
-  /** Why the node has not caught up in all of them; empty if it has. */
+  /** Why the node has not caught up in all further groups; empty if it has. */
   Optional<String> behind();
 
-  /** What the node tells of them in its condition. */
+  /** The facts about the further groups for the node's status. */
   Map<String, String> facts();
 }

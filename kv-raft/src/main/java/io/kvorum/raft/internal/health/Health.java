@@ -34,7 +34,7 @@ public final class Health {
     this.serving = serving;
   }
 
-  /** This is the first group of a node, and answers for these too from now on. */
+  /** Makes this first group of a node answer for the further groups too, from now on. */
   public void include(FurtherGroups groups) {
     further = Optional.of(groups);
   }
@@ -62,7 +62,7 @@ public final class Health {
         .orElseGet(() -> HealthAnswer.yes(role() + lowSpace() + caughtUp.losses()));
   }
 
-  /** What this replica tells the others of itself. Never blocks. */
+  /** The status that this replica reports to the others. Never blocks. */
   public PeerAnswer.Condition condition() {
     Map<String, String> facts = new HashMap<>();
     further.ifPresent(groups -> facts.putAll(groups.facts()));

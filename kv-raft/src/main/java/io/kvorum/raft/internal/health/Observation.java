@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.health;
 
-/** Where the parts of a replica put what they measure and count. */
+/** Where the parts of a replica record their timings and counts. */
 public record Observation(TimeObservers times, Counts counts, LostLeases lostLeases) {
 
   public Observation() {

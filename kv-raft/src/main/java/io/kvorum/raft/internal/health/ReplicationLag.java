@@ -4,11 +4,12 @@ package io.kvorum.raft.internal.health;
 import java.util.function.LongSupplier;
 
 /**
- * How long ago this replica's store last had everything that the group had committed. In time, not
- * in entries: many entries may be a moment's work, and one may be a long one. Thread-safe.
+ * How long ago this replica's store last had everything that the group had committed. The lag is
+ * measured in time, not in entries: many entries may apply in a moment, and a single entry may take
+ * long. Thread-safe.
  *
  * <p>The commit index moves on while the store follows it, so the two are hardly ever equal. It is
- * enough that the store reaches an index that was the newest at an earlier look.
+ * enough that the store reaches an index that was the newest at an earlier poll.
  */
 final class ReplicationLag {
 
@@ -26,7 +27,7 @@ final class ReplicationLag {
 
   /**
    * @param committed the highest index that this replica knows to be committed anywhere
-   * @param applied the index up to which its store is
+   * @param applied the index that its store has applied
    * @param nanoTime as System.nanoTime
    */
   ReplicationLag(LongSupplier committed, LongSupplier applied, LongSupplier nanoTime) {
@@ -36,7 +37,7 @@ final class ReplicationLag {
     this.target = NEVER;
   }
 
-  /** Takes a look. The more often, the more exact are the answers. */
+  /** Polls the indexes. More frequent polls give more exact answers. */
   synchronized void look() {
     long now = nanoTime.getAsLong();
     long newest = committed.getAsLong();
@@ -57,7 +58,7 @@ final class ReplicationLag {
     reachedAt = then;
   }
 
-  /** In nanoseconds, up to now; {@link Long#MAX_VALUE} if it never had everything. */
+  /** In nanoseconds, up to now; {@link Long#MAX_VALUE} if the store has never caught up. */
   synchronized long nanos() {
     return reached ? nanoTime.getAsLong() - reachedAt : NEVER;
   }

@@ -13,7 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** Reads the numbers of a replica where they are. Thread-safe. */
+/** Reads the statistics of a replica from its components. Thread-safe. */
 public final class Statistics {
 
   private final String cluster;
@@ -51,7 +51,7 @@ public final class Statistics {
     this.certificateEnd = certificateEnd;
   }
 
-  /** All of them, as they are now. */
+  /** All statistics, as they are now. */
   public NodeStatistics now() {
     return new NodeStatistics(
         server.self(),

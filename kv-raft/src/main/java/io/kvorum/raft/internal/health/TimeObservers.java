@@ -25,24 +25,24 @@ public final class TimeObservers {
   private final List<TimeObserver> all = new CopyOnWriteArrayList<>();
   private volatile boolean any;
 
-  /** Adds one; it is told what begins from now on. */
+  /** Adds an observer, which is notified of operations that begin from now on. */
   public synchronized void add(TimeObserver observer) {
     all.add(observer);
     any = true;
   }
 
-  /** Adds all of them to the observers of another replica. */
+  /** Adds all these observers to the observers of another replica. */
   public void addAllTo(TimeObservers other) {
     all.forEach(other::add);
   }
 
-  /** Removes one; it may still be told what is under way. */
+  /** Removes an observer; it may still be notified of operations in progress. */
   public synchronized void remove(TimeObserver observer) {
     all.remove(observer);
     any = !all.isEmpty();
   }
 
-  /** Makes a call, and tells how long it took. */
+  /** Makes a call, and reports how long it took. */
   public <T extends @Nullable Object> T time(Call call, Supplier<T> work) {
     if (!any) {
       return work.get();
@@ -60,7 +60,7 @@ public final class TimeObservers {
   }
 
   /**
-   * Begins a call, and tells how long it took until the future was complete, in the thread that
+   * Begins a call, and reports how long it took until the future was complete, in the thread that
    * completes it.
    */
   public <T> T timeUntil(Call call, Supplier<T> work, Function<T, CompletableFuture<?>> end) {

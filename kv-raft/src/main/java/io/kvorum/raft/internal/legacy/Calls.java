@@ -35,12 +35,12 @@ final class Calls {
   static final int BALANCE = 50;
   static final int SPLIT = 51;
 
-  /** The length of a large value, for one that is none. */
+  /** The length that stands for a value that is not large. */
   static final long NOT_LARGE = -1;
 
   private static final int NO_PROBLEM = 0;
 
-  /** Each is written as its place here, from 1. */
+  /** Each problem is encoded as its index in this list, from 1. */
   private static final List<StatusProto.Type> PROBLEMS =
       List.of(
           StatusProto.Type.WRONG_SHARD,
@@ -58,7 +58,7 @@ final class Calls {
 
   private Calls() {}
 
-  /** Whether the answer to a call begins with a problem, or the lack of one. */
+  /** Whether the answer to a call begins with a problem code, which may say "no problem". */
   static boolean tellsProblem(int call) {
     return call >= FIND;
   }

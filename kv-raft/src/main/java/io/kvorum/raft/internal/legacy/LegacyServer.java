@@ -52,7 +52,7 @@ public final class LegacyServer {
    * Answers a request.
    *
    * @param handlers their futures never fail
-   * @throws IOException if it is none
+   * @throws IOException if the message is no request
    */
   public static CompletableFuture<ByteString> answer(
       ByteString message, Function<Addressed, CompletableFuture<PeerAnswer>> handlers)
@@ -90,8 +90,8 @@ public final class LegacyServer {
   }
 
   /*
-   * A replica that joins refuses a read, so that the client asks another one. The command of
-   * release 0.2 asks no other, and relies on the replica to wait.
+   * A replica that joins refuses a read, so that the client asks another replica. The command of
+   * release 0.2 asks no other replica, and relies on the replica to wait.
    */
   private static CompletableFuture<PeerAnswer> read(
       Supplier<CompletableFuture<PeerAnswer>> attempt, Deadline deadline, int retries) {
@@ -112,7 +112,9 @@ public final class LegacyServer {
             });
   }
 
-  /** Refuses what is not of the current version, in the version that all releases read. */
+  /**
+   * Refuses a message that is not of the current version, in the version that all releases read.
+   */
   public static ByteString refuse(String why) {
     return PeerGrammar.encode(new PeerAnswer.Refused(Refusal.INVALID, why));
   }

@@ -74,7 +74,7 @@ final class MemberLines {
     }
   }
 
-  /* What a field holds may come from an operating system's message. */
+  /* The text of a field may come from an operating system's message. */
   private static String line(Object... fields) {
     return Stream.of(fields)
         .map(field -> String.valueOf(field).replaceAll("\\p{Cntrl}", " "))

@@ -70,7 +70,7 @@ final class Parts {
     }
   }
 
-  /** A message that is being read; what is missing or left over is an {@link IOException}. */
+  /** A message that is being read; missing or surplus bytes cause an {@link IOException}. */
   static final class Reader {
 
     private final DataInputStream in;

@@ -67,7 +67,7 @@ final class PeerGrammar {
   private static final int BEGAN_WITH_ASKER = 4;
   private static final int AFTER_REMOVAL = 8;
 
-  /** Each is written as its place here. */
+  /** Each refusal is encoded as its index in this list. */
   private static final List<Refusal> REFUSALS =
       List.of(
           Refusal.NOT_LEADER,
@@ -140,7 +140,7 @@ final class PeerGrammar {
     return wrap(body.putLong(read.timeoutMillis()).putLong(read.term().getAsLong()).rewind());
   }
 
-  /** A request for a group; null: the first one of the node. */
+  /** A request for a group; null: the first group of the node. */
   static ByteString inGroup(@Nullable UUID group, ByteString request) {
     if (group == null) {
       return request;
@@ -178,7 +178,7 @@ final class PeerGrammar {
     return kindOf(answer) == RESULT ? Optional.of(answer.substring(HEAD_BYTES)) : Optional.empty();
   }
 
-  /** The group that a request is for; empty for the first one of the node. */
+  /** The group that a request is for; empty for the first group of the node. */
   static Optional<UUID> groupOf(ByteString bytes) {
     if (bytes.size() < HEAD_BYTES + 2 * Long.BYTES
         || bytes.byteAt(0) != VERSION
@@ -189,7 +189,7 @@ final class PeerGrammar {
     return Optional.of(new UUID(id.getLong(), id.getLong()));
   }
 
-  /** The request itself, of one that says for which group it is. */
+  /** The inner request of an {@code in group} request. */
   static ByteString withoutGroup(ByteString bytes) {
     return bytes.substring(HEAD_BYTES + 2 * Long.BYTES);
   }
@@ -251,7 +251,7 @@ final class PeerGrammar {
   /**
    * Decodes a request.
    *
-   * @throws IOException if the bytes are none, or one of another version
+   * @throws IOException if the bytes are no request, or a request of another version
    */
   static PeerRequest decodeRequest(ByteString bytes) throws IOException {
     byte kind = kindOf(bytes);
@@ -318,7 +318,7 @@ final class PeerGrammar {
   /**
    * Decodes an answer.
    *
-   * @throws IOException if the bytes are none, or one of another version
+   * @throws IOException if the bytes are no answer, or an answer of another version
    */
   static PeerAnswer decodeAnswer(ByteString bytes) throws IOException {
     byte kind = kindOf(bytes);
@@ -425,7 +425,7 @@ final class PeerGrammar {
     return elements;
   }
 
-  /* A body of so many numbers, and nothing else. */
+  /* A body of the given count of numbers, and nothing else. */
   private static ByteBuffer longsOf(ByteString bytes, int count) throws IOException {
     if (bytes.size() != HEAD_BYTES + count * Long.BYTES) {
       throw new IOException("a message of " + bytes.size() + " bytes is cut or too long");

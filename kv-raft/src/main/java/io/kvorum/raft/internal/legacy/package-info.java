@@ -52,15 +52,15 @@
  *                entries behind the leader | "", trouble | ""
  * </pre>
  *
- * <p>A node may host several groups. Without {@code in group} a request is for its first one, as in
- * version 0.1; heartbeats say for which groups they are.
+ * <p>A node may host several groups. Without {@code in group} a request is for its first group, as
+ * in version 0.1; heartbeats say for which groups they are.
  *
  * <p>{@code command} and {@code reply} are those of {@link io.kvorum.fsm.wire}; {@code refusal} is
  * 0 not leader, 1 overloaded, 2 unavailable, 3 outcome unknown, 4 invalid, 5 stopped or 6 disk
  * full. {@code flags} are 1: this replica remembers all that it has promised, 2: it has seen a
  * later start of the asker, and 4: both started for the first time together; {@code start} is
  * written as {@code io.kvorum.raft.internal.member.Incarnation} says. A message of another version
- * is refused, and so is one of an unknown kind: version 0.1 knows kinds 1 to 5.
+ * is refused, and so is a message of an unknown kind: version 0.1 knows kinds 1 to 5.
  *
  * <p>The calls of the {@code kv} command of 0.2, where {@code bytes := length(4) byte*} and a
  * length of -1 is "none":
@@ -79,8 +79,8 @@
  *
  * {@code command} is one write, as {@link io.kvorum.fsm.wire} specifies it. {@code large} is the
  * length of a large value, whose bytes are not sent, and -1 for any other. A number stands for
- * something that the replica keeps open for the caller: a cursor, or a checkpoint. It is closed
- * when the caller says so, or has not asked for anything of it for a minute.
+ * something that the replica keeps open for the caller: a cursor, or a checkpoint. The resource is
+ * closed when the caller says so, or has not used it for a minute.
  *
  * <p>The calls to a further group, and to the node:
  *
@@ -110,7 +110,7 @@
  * A problem of a kind that the asker does not know counts as any other.
  *
  * <p>The calls from 48 on are for the node, and come from programs such as {@code kv groups}. The
- * timestamp of a question is one that the member must have come to before it answers. A range is
+ * timestamp of a question is one that the member must have reached before it answers. A range is
  * given by its bounds; {@code all} says that the read is not about certain keys. Pages end early
  * when they are full; the caller asks for more until one is empty.
  */

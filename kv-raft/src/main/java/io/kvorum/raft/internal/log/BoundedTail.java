@@ -10,12 +10,12 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Keeps the newest entries of the log below a checkpoint, bounded twice. Only whole segments are
- * ever removed, so up to one more stays.
+ * ever removed, so up to one more segment stays.
  *
  * @param directory of the log; a StoreFailedException says that it cannot be listed
  * @param entries that may stay at most
- * @param bytes that the closed segments behind the purged ones may have at most; the open one has
- *     its length in advance
+ * @param bytes that the closed segments behind the purged segments may have at most; the open
+ *     segment has its length in advance
  * @param room whether the disk has room for more than that
  */
 public record BoundedTail(Path directory, long entries, long bytes, BooleanSupplier room)
@@ -38,7 +38,7 @@ public record BoundedTail(Path directory, long entries, long bytes, BooleanSuppl
     return Math.min(checkpoint, Math.max(checkpoint - entries, byBytes));
   }
 
-  /* The files are what the disk holds, so it is right after a restart too. */
+  /* Measures the files on disk, so the result is right after a restart too. */
   private long byBytes() throws IOException {
     List<Segment> segments = Segment.in(directory);
     long sum = 0;

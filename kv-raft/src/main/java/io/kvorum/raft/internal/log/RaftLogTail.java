@@ -26,7 +26,7 @@ public final class RaftLogTail {
   private RaftLogTail() {}
 
   /**
-   * What the log holds.
+   * The content of the log.
    *
    * @param range the entries that are there after the cut
    * @param cutBytes how many bytes of a torn write were cut off
@@ -34,10 +34,10 @@ public final class RaftLogTail {
   public record Result(LogRange range, long cutBytes) {}
 
   /**
-   * Checks the log in a directory, which may be missing. Reads every byte of it. What it holds is
-   * fsynced on return, a cut included.
+   * Checks the log in a directory, which may be missing. Reads every byte of it. The log is fsynced
+   * on return, a cut included.
    *
-   * @param maxEntryBytes longest entry that may be in it
+   * @param maxEntryBytes longest entry that may be in the log
    * @throws InvalidArgumentException if it holds a longer entry; nothing was changed
    * @throws StoreCorruptException if it is damaged, naming file and offset; nothing was changed
    * @throws StoreFailedException if it cannot be read or cut
@@ -73,8 +73,8 @@ public final class RaftLogTail {
   /**
    * Removes all entries, durably on return. For a log that a checkpoint holds as a whole, and more:
    * Ratis would keep its open segment, and can append nothing but the segment's next entry to it
-   * ("gap between start index ..."). The oldest go first, so that a crash in between leaves a log
-   * without a gap.
+   * ("gap between start index ..."). The oldest segments go first, so that a crash in between
+   * leaves a log without a gap.
    *
    * @throws StoreFailedException if it cannot be removed
    */
@@ -148,7 +148,7 @@ public final class RaftLogTail {
     return new Result(new LogRange(segment.start(), segment.start() + verdict.records() - 1), cut);
   }
 
-  /* What a killed process had written may be in memory only, and Ratis takes it for fsynced. */
+  /* The writes of a killed process may be in memory only, and Ratis takes them for fsynced. */
   private static void settle(Path file, long cut, SegmentScan.Verdict verdict) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       if (cut > 0) {

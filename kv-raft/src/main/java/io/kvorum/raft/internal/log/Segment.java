@@ -21,7 +21,7 @@ record Segment(Path file, long start, long end) {
   private static final Pattern CLOSED = Pattern.compile("log_(\\d+)-(\\d+)");
   private static final Pattern OPEN = Pattern.compile("log_inprogress_(\\d+)");
 
-  /** The segment that a file is; empty when it is something else. */
+  /** The segment that a file is; empty for any other file. */
   static Optional<Segment> of(Path file) {
     String name = String.valueOf(file.getFileName());
     Matcher closed = CLOSED.matcher(name);
@@ -35,7 +35,7 @@ record Segment(Path file, long start, long end) {
         : Optional.empty();
   }
 
-  /** All of a directory, which may be missing, in the order of the log. */
+  /** All segments of a directory, which may be missing, in the order of the log. */
   static List<Segment> in(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();

@@ -27,7 +27,7 @@ final class SegmentScan {
   }
 
   /**
-   * What was found.
+   * The result of a scan.
    *
    * @param offset of the first byte behind the last good record
    */
@@ -83,8 +83,8 @@ final class SegmentScan {
   }
 
   /*
-   * Where the length says that the record ends; -1 when it is no length, behind every file when the
-   * length itself is cut.
+   * Where the record ends according to its length; -1 if the length is invalid, and beyond any file
+   * size if the length itself is cut.
    */
   private long endOfRecord(int at, int limit) {
     long length = 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A look at the files of the Raft log before Ratis opens them. Ratis refuses to start on a torn
+ * A check of the files of the Raft log before Ratis opens them. Ratis refuses to start on a torn
  * last write, which every power loss can leave; the alternative it offers also starts on real
  * damage. {@link io.kvorum.raft.internal.log.RaftLogTail} tells the two apart: the first is cut
  * off, the second is refused with the name of the file.
@@ -15,8 +15,8 @@
  * </pre>
  *
  * <p>The rule. A record that does not verify at offset {@code p} of the <i>open</i> segment is a
- * torn write, and everything from {@code p} on is cut off, when what is there can be left by writes
- * that were not synced:
+ * torn write, and everything from {@code p} on is cut off, when the bytes there can be left by
+ * writes that were not synced:
  *
  * <ol>
  *   <li>the record runs past the end of the file, or
@@ -27,12 +27,12 @@
  *
  * <p>Anything else is damage, and so is every bad record of a closed segment, a closed segment with
  * too few or too many entries, and a gap between segments. An entry is committed only after it was
- * synced on this replica, so nothing committed lies behind a torn write. What a killed process has
- * written and not synced is whole, and Ratis takes it for synced; so the open segment is synced.
+ * synced on this replica, so no committed entry lies behind a torn write. The unsynced writes of a
+ * killed process are whole, and Ratis takes them for synced; so the open segment is synced.
  *
  * <p>A log that ends before the checkpoint that a start begins with is removed as a whole: the
  * checkpoint holds everything in it, and Ratis could append nothing behind the checkpoint to its
- * open segment. A power loss leaves such a log when it takes back what an install has purged.
+ * open segment. A power loss leaves such a log when it takes back the purge of an install.
  *
  * <p>Limits. A synced record that a fault of the medium has filled with zeros, or cut, at the end
  * of the open segment looks like a torn write: it is cut off, and this replica has then forgotten

@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * Deletes what the watermark has passed, at a low rate: between two batches it rests for about as
- * long as a batch took. One thread.
+ * Deletes the versions that the watermark has passed, at a low rate: between two batches the
+ * collection pauses for about as long as a batch took. One thread.
  */
 final class GarbageCollection {
 
@@ -22,7 +22,7 @@ final class GarbageCollection {
   private long collectedTo = -1;
 
   /**
-   * @param rest waits for so many nanoseconds, or less
+   * @param rest waits for the given number of nanoseconds, or less
    */
   GarbageCollection(MvccStore store, LongConsumer rest) {
     this.store = store;
@@ -33,7 +33,7 @@ final class GarbageCollection {
    * Goes on until nothing is left to do.
    *
    * @param interrupted asked between two batches
-   * @return false if it was interrupted; the next call goes on
+   * @return false if the run was interrupted; the next call goes on
    */
   boolean run(BooleanSupplier interrupted) {
     long watermark = store.minRetainedTs();

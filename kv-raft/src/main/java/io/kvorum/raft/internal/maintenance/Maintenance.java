@@ -20,15 +20,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that looks, every now and then, whether time asks for something. If this replica
- * leads, its proposals bypass the bounds for users' writes and the disk's reserve. They are small,
- * come one at a time, and give a full disk space again.
+ * The thread that polls for work that becomes due as time passes. If this replica leads, its
+ * proposals bypass the bounds for users' writes and the disk's reserve. They are small, come one at
+ * a time, and give a full disk space again.
  */
 public final class Maintenance implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
 
-  /** How long after its time something can be read that has expired, in a quiet group, at most. */
+  /** The longest time for which an expired value stays readable in a quiet group. */
   private static final Duration LOOK_PERIOD = Duration.ofMillis(250);
 
   private static final Duration SHORTEST_PERIOD = Duration.ofMillis(100);
@@ -47,14 +47,14 @@ public final class Maintenance implements AutoCloseable {
   private final long periodNanos;
   private final Worker worker;
 
-  // Of the thread.
+  // Confined to the maintenance thread.
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
   private long nextRaise;
 
   /**
    * @param log proposes a command on this replica
    * @param retention how long old versions can be read
-   * @param failed told when the store fails under it; the thread has ended then
+   * @param failed called when the store fails during maintenance; the thread has ended then
    */
   public Maintenance(
       GroupServer server,
@@ -76,7 +76,7 @@ public final class Maintenance implements AutoCloseable {
     this.worker = new Worker("kvorum-" + server.self() + "-upkeep", this::run);
   }
 
-  /** Begins; once. */
+  /** Starts the thread; call once. */
   public void start() {
     nextRaise = Ticker.SYSTEM.nanos();
     worker.start();
@@ -115,8 +115,8 @@ public final class Maintenance implements AutoCloseable {
   }
 
   /**
-   * True when there may be more to do soon: what has expired, and large values that nobody can read
-   * any more, are taken in bounded parts. A watermark is raised once in a period, however much is
+   * True when there may be more to do soon: expired items and large values that can no longer be
+   * read are handled in bounded parts. A watermark is raised once in a period, however much is
    * written.
    */
   private boolean propose() {
@@ -143,7 +143,7 @@ public final class Maintenance implements AutoCloseable {
     return request.isPresent();
   }
 
-  /* Whether it was carried out, the store will tell at the next look. */
+  /* The next poll of the store shows whether the request was applied. */
   private void propose(Request request) {
     proposal =
         Ticker.SYSTEM
@@ -164,7 +164,7 @@ public final class Maintenance implements AutoCloseable {
     worker.rest(nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Waits; true once this is closing. */
+  /** Waits; true once the maintenance is closing. */
   private boolean rested(long nanos) {
     rest(nanos);
     return worker.isStopping();

@@ -14,6 +14,6 @@ record MaintenanceCommand(ByteString command, long clockHint) implements Proposa
 
   @Override
   public void pass() {
-    // Nothing depends on it: what is still due is proposed again.
+    // Nothing depends on this outcome: work that is still due is proposed again.
   }
 }

@@ -10,23 +10,26 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Finds what the passing of time asks for. Costs a few lookups, whatever the store holds.
+ * Finds the work that is due as time passes. Costs a few lookups, regardless of the store's size.
  *
  * @param retentionMillis how long old versions can be read
  */
 record MaintenancePlan(CheckpointableStore store, long retentionMillis) {
 
-  /** What a leader should propose at this time by its clock; empty: nothing would come of it. */
+  /**
+   * The request that a leader should propose at this time by its clock; empty if none would have an
+   * effect.
+   */
   Optional<Request> at(long epochMillis) {
     Optional<Request> raise = raise(epochMillis, store.lastCommitTs());
     return raise.isPresent() ? raise : rest(epochMillis);
   }
 
   /**
-   * A higher watermark, if something can be collected by it.
+   * A higher watermark, if it lets something be collected.
    *
-   * @param highest what may still be read: however old the newest commit is in a quiet group, it is
-   *     what a read that begins now reads at
+   * @param highest the timestamp that must stay readable: in a quiet group a new read uses the
+   *     newest commit, however old that is
    */
   Optional<Request> raise(long epochMillis, long highest) {
     long target = Math.min(LogTime.before(now(epochMillis), retentionMillis), highest);
@@ -36,14 +39,14 @@ record MaintenancePlan(CheckpointableStore store, long retentionMillis) {
   }
 
   /**
-   * A proposal for expired sessions, locks and large values. Each one handles a bounded number, so
-   * more may be due right after it.
+   * A proposal for expired sessions, locks and large values. Each proposal handles a bounded
+   * number, so more may be due right afterwards.
    */
   Optional<Request> rest(long epochMillis) {
     if (StateReads.isSweepDue(store)) {
       return Optional.of(new Request.Watermark(store.minRetainedTs()));
     }
-    // Sessions, locks and uploads are looked at by whatever entry comes next.
+    // Sessions, locks and uploads are checked by the next entry of any kind.
     return StateReads.nextDue(store) <= now(epochMillis) || isValueOver(epochMillis)
         ? Optional.of(new Request.Clock(0))
         : Optional.empty();
@@ -51,8 +54,8 @@ record MaintenancePlan(CheckpointableStore store, long retentionMillis) {
 
   /**
    * Whether a value has expired that can still be read, because no commit has reached its expiry.
-   * The store has an index of what is garbage when, and above the newest commit there is nothing in
-   * it but expiries.
+   * The store has an index of garbage by timestamp, and above the newest commit that index holds
+   * only expiries.
    */
   private boolean isValueOver(long epochMillis) {
     OptionalLong next = store.nextGarbageTs(store.lastCommitTs());

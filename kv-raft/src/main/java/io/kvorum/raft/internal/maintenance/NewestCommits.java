@@ -5,13 +5,13 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Remembers which commit was the newest when, for as long as old versions are kept. A read that
- * began then reads at it, however old it was already, so the watermark must not pass it sooner. One
- * thread.
+ * Remembers which commit was the newest at each time, for as long as old versions are kept. A read
+ * uses the commit that was the newest when the read began, however old that commit was, so the
+ * watermark must not pass the commit sooner. One thread.
  */
 final class NewestCommits {
 
-  /** How many moments are remembered of a retention. */
+  /** How many samples are kept for one retention period. */
   private static final int MOMENTS = 1_024;
 
   private final long retentionNanos;
@@ -27,8 +27,8 @@ final class NewestCommits {
   }
 
   /**
-   * Takes note of the newest commit, and tells which one was it a retention ago, or a little
-   * before; of the time before the first call, the one that was the newest then.
+   * Records the newest commit, and returns the commit that was the newest one retention ago, or a
+   * little earlier. For times before the first call, returns the commit of the first call.
    */
   long seen(long nanos, long commitTs) {
     Moment last = moments.peekLast();

@@ -20,11 +20,11 @@ import org.apache.ratis.protocol.RaftClientReply;
 
 /**
  * Keeps an outage from ending the sessions, and the outcomes in doubt with them. After a long time
- * without an entry it refuses all proposals until a {@link SessionRenewal} is applied; their
+ * without an entry the gate refuses all proposals until a {@link SessionRenewal} is applied; their
  * senders try again. Thread-safe; never blocks.
  *
  * <p>Such a time is an outage because a working group has none: while a session is open, {@link
- * Maintenance} proposes an entry after half of it.
+ * Maintenance} proposes an entry after half of that time.
  */
 public final class OutageGate {
 
@@ -56,7 +56,9 @@ public final class OutageGate {
     this.log = log;
   }
 
-  /** Proposes a command on this replica; every proposal must come by here. Never throws. */
+  /**
+   * Proposes a command on this replica; every proposal must pass through this method. Never throws.
+   */
   public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
     return isHeldBack()
         ? CompletableFuture.failedFuture(
@@ -102,7 +104,7 @@ public final class OutageGate {
     }
   }
 
-  /* If it fails, the next proposal finds the same gap. */
+  /* If the renewal fails, the next proposal finds the same gap. */
   private void renew(Command renewal) {
     if (isRenewing.compareAndSet(false, true)) {
       ProposalGate command =

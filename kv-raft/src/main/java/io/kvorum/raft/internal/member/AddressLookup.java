@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the user's code again and again where the other members are reached. It has a thread of its
- * own, because that code may wait for a name server.
+ * Asks the user's code again and again where the other members are reached. Runs on its own thread,
+ * because that code may wait for a name server.
  */
 public final class AddressLookup implements AutoCloseable {
 
@@ -32,13 +32,13 @@ public final class AddressLookup implements AutoCloseable {
   private final BiConsumer<String, String> found;
   private final CountDownLatch closing = new CountDownLatch(1);
 
-  // Of the thread.
+  // Confined to the lookup thread.
   private final Map<String, String> warnings = new HashMap<>();
 
   /**
    * @param addresses the user's code: the address of a member, by name; null when there is none
    * @param others names of the other members
-   * @param found told a name and its address each time
+   * @param found called with a name and its address each time
    */
   public AddressLookup(
       String self,
@@ -51,7 +51,7 @@ public final class AddressLookup implements AutoCloseable {
     this.found = found;
   }
 
-  /** Begins; once. */
+  /** Starts the thread; call once. */
   public void start() {
     if (addresses == null) {
       return;
@@ -65,11 +65,11 @@ public final class AddressLookup implements AutoCloseable {
         others.get().forEach(member -> lookUp(member, known));
       } while (!closing.await(PERIOD_MILLIS, TimeUnit.MILLISECONDS));
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // by the user's code: nobody else has this thread
+      Thread.currentThread().interrupt(); // by the user's code: no other code has this thread
     }
   }
 
-  /* What was found last stays in use while the user's code has nothing better. */
+  /* The last address found stays in use while the user's code has nothing better. */
   private void lookUp(String member, Function<String, Optional<String>> known) {
     String complaint = "";
     try {
@@ -87,7 +87,7 @@ public final class AddressLookup implements AutoCloseable {
     }
   }
 
-  /** Ends it; does not wait for the user's code. */
+  /** Ends the lookup; does not wait for the user's code. */
   @Override
   public void close() {
     closing.countDown();

@@ -5,15 +5,18 @@ import java.util.Collection;
 import java.util.OptionalLong;
 
 /**
- * What the other members have told a replica that is not admitted; the package says why these rules
- * are right.
+ * The answers of the other members to a replica that is not admitted; the package says why these
+ * rules are right.
  *
- * @param members how many members the group has, the asking one included
- * @param standings of those that have answered
+ * @param members how many members the group has, the asking replica included
+ * @param standings of the members that have answered
  */
 record Answers(int members, Collection<Standing> standings) {
 
-  /** How many others meet every majority of so many members in a replica besides the asking one. */
+  /**
+   * How many other members it takes to intersect every majority in a replica other than the asking
+   * one.
+   */
   static int enough(int members) {
     return members - members / 2;
   }
@@ -23,19 +26,24 @@ record Answers(int members, Collection<Standing> standings) {
     return standings.size() == members - 1;
   }
 
-  /** Whether a majority, the asking replica included, is new, and nobody who answers is not. */
+  /**
+   * Whether a majority, the asking replica included, is new, and so is every member that answers.
+   */
   boolean showAFirstStart() {
     return standings.stream().allMatch(Standing::isNew) && standings.size() + 1 > members / 2;
   }
 
-  /** Whether nobody who answers, and not the asking replica, follows data that were deleted. */
+  /**
+   * Whether neither the asking replica nor any member that answers has deleted earlier data of the
+   * group.
+   */
   boolean areOfAFirstGroup(boolean isAfterRemoval) {
     return !isAfterRemoval && standings.stream().noneMatch(Standing::isAfterRemoval);
   }
 
   /**
-   * A term that no leader can exceed who counts on a vote that the asking replica has forgotten;
-   * empty while too few that remember have answered.
+   * An upper bound for the term of any leader that relies on a vote which the asking replica has
+   * forgotten; empty while too few members with intact state have answered.
    */
   OptionalLong floor() {
     long remembering = standings.stream().filter(Standing::remembers).count();
@@ -46,8 +54,8 @@ record Answers(int members, Collection<Standing> standings) {
   }
 
   /**
-   * Whether a replica that is learning may vote. In a group of two it must, or nobody could be
-   * elected; and it does no harm, as the other one holds all that was ever committed.
+   * Whether a replica that is learning may vote. In a group of two it must, or no leader could be
+   * elected; and it does no harm, as the other member holds every entry that was ever committed.
    */
   boolean mayVoteWhileLearning() {
     return members == 2;

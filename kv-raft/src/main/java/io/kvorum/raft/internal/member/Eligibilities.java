@@ -28,9 +28,9 @@ public final class Eligibilities {
       Map<UUID, UnknownFieldSet> stamps) {}
 
   /**
-   * Begins with a replica that hears nobody of this group.
+   * Begins with a replica that accepts no message of this group.
    *
-   * @param history tells the id of the replica's history, once there is one
+   * @param history returns the id of the replica's history, once there is one
    */
   public VotingEligibility begin(RaftGroupId group, Supplier<@Nullable UUID> history) {
     VotingEligibility eligibility = new VotingEligibility();
@@ -43,18 +43,18 @@ public final class Eligibilities {
     gates.put(group.toByteString(), gate);
   }
 
-  /** Hears nobody of this group any more. */
+  /** Stops accepting messages of this group. */
   public void end(RaftGroupId group) {
     gates.remove(group.toByteString());
     groups.remove(group.toByteString());
   }
 
-  /** Whether all have their rights: the logs may tell the past as long as one has not. */
+  /** Whether the replicas of all groups are admitted. Until then the logs may show a past state. */
   boolean areComplete() {
     return groups.values().stream().map(Group::eligibility).allMatch(VotingEligibility::isComplete);
   }
 
-  /** For a message that this replica sends. */
+  /** The gate for a message that this replica sends. */
   VoteGate gate(ByteString group) throws IOException {
     VoteGate gate = gates.get(group);
     if (gate == null) {
@@ -63,7 +63,10 @@ public final class Eligibilities {
     return gate;
   }
 
-  /** For a message that comes; null if its group is not here, or the sender has another history. */
+  /**
+   * The gate for an incoming message; null if its group is not here, or the sender has another
+   * history.
+   */
   @Nullable VoteGate gateFor(RaftRpcRequestProto request) {
     Group group = groups.get(request.getRaftGroupId().getId());
     if (group == null) {

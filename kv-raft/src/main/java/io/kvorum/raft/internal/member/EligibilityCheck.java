@@ -53,16 +53,17 @@ public final class EligibilityCheck implements AutoCloseable {
      * Returns the position of the entry.
      *
      * @param goOn false once the replica is closing; it ends the wait with a KvException
-     * @param committedBefore told a leader that does not count this replica, and the last index
-     *     that it has committed
-     * @throws KvException if it was not committed; it may be tried again
+     * @param committedBefore called with a leader that does not count this replica, and the last
+     *     index that it has committed
+     * @throws KvException if the entry was not committed; the call may be tried again
      */
     LogPosition pass(BooleanSupplier goOn, ObjLongConsumer<String> committedBefore);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(EligibilityCheck.class);
 
-  /* One that starts so much later than a majority is no part of the first start, see the package. */
+  /* A replica that starts this much later than a majority is no part of the first start, see the
+   * package. */
   private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private static final long PAUSE_MILLIS = 100;
@@ -92,13 +93,13 @@ public final class EligibilityCheck implements AutoCloseable {
   /* Set by any thread that has heard of a later start; the rounds act on it. */
   private volatile boolean isOutdated;
 
-  /* Of the node's first group, while this replica goes by what its folder says. */
+  /* The check of the node's first group, while this replica trusts its own folder. */
   private volatile @Nullable EligibilityCheck ofNode;
 
   /* Whether the directory has turned out to be an older copy, in this start or the one before. */
   private volatile boolean hasForgotten;
 
-  // Of the rounds.
+  // Confined to the thread of the rounds.
   private final Map<String, Standing> met = new TreeMap<>();
   private boolean told;
   private long majoritySince; // of a first start; 0: there was none yet
@@ -107,12 +108,12 @@ public final class EligibilityCheck implements AutoCloseable {
    * @param address where this replica is reached
    * @param members names of all members, this replica included, as its log or its settings have
    *     them
-   * @param joins whether it was started to join a group that exists, and so never begins one
+   * @param joins whether it was started to join a group that exists, and so never founds a group
    * @param peers asks another member, by its name, or by its address if the settings do not name it
    * @param leads whether this replica leads now
-   * @param failed told when the replica must stop
-   * @param patience how long a replica that cannot be reached is waited for: the longest time that
-   *     an election may take
+   * @param failed called when the replica must stop
+   * @param patience the timeout: how long a replica that cannot be reached is waited for: the
+   *     longest time that an election may take
    */
   public EligibilityCheck(
       String self,
@@ -143,7 +144,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.leads = leads;
   }
 
-  /** A further group forgets what its folder says if the first group of its node does. */
+  /** A further group distrusts its folder if the first group of its node does. */
   void dependOn(EligibilityCheck first) {
     if (claimsMemory()) {
       ofNode = first;
@@ -156,11 +157,11 @@ public final class EligibilityCheck implements AutoCloseable {
     return memory.remembers() || memory.joinsBehind().isPresent();
   }
 
-  /** Begins; once. A group of one is admitted on return. */
+  /** Starts the check; call once. A group of one is admitted on return. */
   public void start() {
     eligibility.greetBy(this::greetNow);
     if (others.names().isEmpty()) {
-      // Nobody could have heard a promise, and there is nobody to ask.
+      // No other replica can have received a promise, and there is none to ask.
       if (!memory.remembers()) {
         memory.remember(0);
       }
@@ -214,8 +215,8 @@ public final class EligibilityCheck implements AutoCloseable {
           return;
         }
       } else if (claimsMemory()) {
-        // One that cannot be reached is not waited for as long as one that is slow to answer: the
-        // vote of this replica may be needed.
+        // An unreachable member gets a shorter timeout than a slow member: the vote of this replica
+        // may be needed.
         boolean slow = silent.containsValue(CompletionCause.NO_ANSWER);
         if (silent.isEmpty() || since >= (slow ? patienceNanos : patienceNanos / 4)) {
           goOn();
@@ -247,7 +248,7 @@ public final class EligibilityCheck implements AutoCloseable {
     }
   }
 
-  /* Returns those that did not answer, with the reasons. */
+  /* Returns the members that did not answer, with the reasons. */
   private Map<String, String> greet() {
     PeerRequest.Greeting greeting = greeting(members());
     Map<String, String> silent = new ConcurrentHashMap<>();
@@ -277,7 +278,7 @@ public final class EligibilityCheck implements AutoCloseable {
     return members;
   }
 
-  /* For a peer that speaks to this replica, or whose vote it needs. Any thread. */
+  /* Greets a peer that speaks to this replica, or whose vote it needs. Any thread. */
   private void greetNow(String peer, Stream<String> addresses) {
     if (!eligibility.hears() || peer.isEmpty() || !beingGreeted.add(peer)) {
       return;
@@ -315,7 +316,8 @@ public final class EligibilityCheck implements AutoCloseable {
         memory.earlierStarts().stream().map(Incarnation::toString).toList());
   }
 
-  /* For a further group, which must know it before it trusts this peer's answer. Any thread. */
+  /* Whether this peer finds the directory outdated. A further group must know that before it trusts
+   * this peer's answer. Any thread. */
   private CompletableFuture<Boolean> isOutdatedFor(String peer, String where) {
     if (hasForgotten || eligibility.hasAnswered(peer)) {
       return CompletableFuture.completedFuture(hasForgotten);
@@ -433,7 +435,7 @@ public final class EligibilityCheck implements AutoCloseable {
     }
   }
 
-  /* Whether it is admitted or learns now; false when too few have answered. */
+  /* Whether the replica is admitted or learning now; false when too few members have answered. */
   private boolean findFloor(boolean waited) {
     Answers answers = new Answers(others.names().size() + 1, met.values());
     Map<String, Incarnation> newcomers = incarnations.newcomers();
@@ -444,7 +446,7 @@ public final class EligibilityCheck implements AutoCloseable {
       if (joins) {
         return false; // the members that remember are away
       }
-      // They must be able to rely on this one, too, once it has gone ahead.
+      // The other members must be able to rely on this replica, too, once it has gone ahead.
       if (majoritySince == 0) {
         majoritySince = Ticker.SYSTEM.nanos();
       }
@@ -459,7 +461,8 @@ public final class EligibilityCheck implements AutoCloseable {
       return false;
     }
     if (joins && met.isEmpty()) {
-      // Another one may have joined a group of one meanwhile, which then takes this for a stranger.
+      // Another replica may have joined a group of one meanwhile, and would take this replica for a
+      // stranger.
       boolean unused = others.areAgreedBy(others.names());
       return false;
     }
@@ -507,7 +510,8 @@ public final class EligibilityCheck implements AutoCloseable {
         throw e;
       } catch (KvException e) {
         LOG.debug("{}: not caught up yet", self, e);
-        // While it waits for its turn, another learner may become a member, and the leader.
+        // While this replica waits for its turn, another learner may become a member, and the
+        // leader.
         if (!worker.isStopping() && !others.areAgreedBy(others.names())) {
           eligibility.follows(others.names());
         }
@@ -516,7 +520,8 @@ public final class EligibilityCheck implements AutoCloseable {
     }
   }
 
-  /* Durably, because the group may need its vote after a restart, before it has passed the barrier. */
+  /* Records the position durably, because the group may need this replica's vote after a restart,
+   * before the replica has passed the barrier. */
   private void joinBehind(Worker worker, String leader, long index) {
     PeerAnswer answer =
         Waiting.until(

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Tells other replicas how this one stands to its group. Any thread. */
+/** Tells other replicas the standing of this replica in its group. Any thread. */
 public final class Handshake {
 
   private final Memory memory;
@@ -30,9 +30,9 @@ public final class Handshake {
   private final Set<String> welcome = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param raftTerm tells the durable term of this replica's Raft server
-   * @param members tells the address of each member by name, as far as this replica knows
-   * @param moved told the address of a replica that was reached at another one before
+   * @param raftTerm returns the durable term of this replica's Raft server
+   * @param members returns the address of each member by name, as far as this replica knows
+   * @param moved called with the new address of a replica that has moved
    */
   public Handshake(
       Memory memory,
@@ -49,8 +49,8 @@ public final class Handshake {
     this.members = members;
     this.moved = moved;
     this.clock = clock;
-    // One that greeted before a restart does not do it again, and may be a newer member than any
-    // that this replica's log names: it may lead now.
+    // A replica that greeted before a restart does not do it again, and may be a newer member than
+    // any that this replica's log names: it may lead now.
     this.welcome.addAll(incarnations.names());
   }
 
@@ -95,13 +95,13 @@ public final class Handshake {
         term(), memory.remembers(), outdated, together, memory.isAfterRemoval(), clock.ownMillis());
   }
 
-  /** Answers a replica that is no member and may not become one, and keeps nothing of it. */
+  /** Answers a replica that is no member and may not become a member, and keeps nothing of it. */
   public PeerAnswer answerOutsider() {
     return new PeerAnswer.Acquainted(
         term(), memory.remembers(), false, false, memory.isAfterRemoval(), clock.ownMillis());
   }
 
-  /** What this host's clock shows. */
+  /** The value of this host's clock. */
   public long ownMillis() {
     return clock.ownMillis();
   }
@@ -115,10 +115,10 @@ public final class Handshake {
   }
 
   /*
-   * Members change one at a time, and a replica that was away may know only the old ones. But two
-   * groups of which neither contains the other, and that share nobody but the one that is asked,
-   * are two groups in which one address stands by mistake. A greeting that names only the one that
-   * is asked makes no claim about the others.
+   * Members change one at a time, and a replica that was away may know only the old members. But
+   * two groups of which neither contains the other, and that share no member but the greeted
+   * replica, are two groups in which one address stands by mistake. A greeting that names only the
+   * greeted replica makes no claim about the others.
    */
   private static boolean areStrangers(Set<String> own, Set<String> others) {
     Set<String> shared = new TreeSet<>(own);
@@ -130,10 +130,10 @@ public final class Handshake {
   }
 
   /**
-   * Answers a replica that asks whether it still leads: with a term that this one has not left
+   * Answers a replica that asks whether it still leads: with a term that this replica has not left
    * behind in a vote, forgotten ones included.
    *
-   * @param promiseMillis how long it will support no other leader
+   * @param promiseMillis how long this replica will support no other leader
    */
   public PeerAnswer term(String asker, long promiseMillis) {
     return tellsTermTo(asker)
@@ -142,7 +142,7 @@ public final class Handshake {
             Refusal.NOT_LEADER, "this replica does not know yet what it has promised");
   }
 
-  /** The term that it would answer to this leader; empty if it would refuse. */
+  /** The term that this replica would answer to this leader; empty if it would refuse. */
   public OptionalLong knownTerm(String leader) {
     return tellsTermTo(leader) ? OptionalLong.of(term()) : OptionalLong.empty();
   }

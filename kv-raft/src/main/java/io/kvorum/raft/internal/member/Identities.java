@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares who a message claims to come from with the certificate of its connection. A certificate
+ * Compares the claimed sender of a message with the certificate of its connection. A certificate
  * speaks for the members at its hosts. Without TLS every claim is believed. Any thread.
  */
 public final class Identities {
@@ -24,17 +24,17 @@ public final class Identities {
     this.members = members;
   }
 
-  /** Whether the one at the other end may speak for this member; the log tells when not. */
+  /** Whether the sender may speak for this member; a refusal is logged. */
   boolean isThat(String member, PeerIdentity sender) {
     return denial(member, sender).isEmpty();
   }
 
-  /** Whether the one at the other end is proven to be a member, whichever it is. */
+  /** Whether the sender is proven to be some member. */
   public boolean isMember(PeerIdentity sender) {
     return sender.isProven() && members.addresses().values().stream().anyMatch(sender::isAt);
   }
 
-  /** Whether no member of this name is known; the others are asked for it then. */
+  /** Whether no member of this name is known; the other members are then asked about that name. */
   boolean isUnknown(String replica) {
     if (members.addresses().containsKey(replica)) {
       return false;
@@ -43,7 +43,7 @@ public final class Identities {
     return true;
   }
 
-  /** Why the one at the other end does not count as a member; empty when it does. */
+  /** Why the sender does not count as a member; empty when it does. */
   public Optional<String> whyNoMember(PeerIdentity sender) {
     if (!sender.isProven() || isMember(sender)) {
       return Optional.empty();
@@ -57,15 +57,17 @@ public final class Identities {
   }
 
   /**
-   * Whether a greeting is of a replica that is no member and may not become one. It passes if that
-   * replica takes itself for a member, so that it can find out that it was removed.
+   * Whether a greeting comes from a replica that is no member and may not become a member. The
+   * greeting passes if that replica takes itself for a member, so that it can find out that it was
+   * removed.
    */
   public boolean isOutsider(PeerRequest.Greeting greeting, PeerIdentity sender) {
     return !sender.mayJoinAt(greeting.address()) && isUnknown(greeting.asker());
   }
 
   /**
-   * Why a request is refused that names its asker, or is for members alone; empty when it is not.
+   * Why a request that names its asker, or is for members alone, is refused; empty if it is
+   * allowed.
    */
   public Optional<String> denial(PeerRequest request, PeerIdentity sender) {
     if (!sender.isProven()) {

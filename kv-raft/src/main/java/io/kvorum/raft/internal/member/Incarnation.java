@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 public record Incarnation(long made, long number, long mark) {
 
   /**
-   * Whether the directory of the claimed start lacks this one, and so is an older copy.
+   * Whether the directory of the claimed start lacks this start, and so is an older copy.
    *
    * @param earlier starts that this directory has had before; a copy that is started again and
    *     again would otherwise overtake the original
@@ -36,9 +36,9 @@ public record Incarnation(long made, long number, long mark) {
   }
 
   /**
-   * Reads what {@link #toString} wrote.
+   * Reads the format of {@link #toString}.
    *
-   * @throws IllegalArgumentException if it is nothing of the kind
+   * @throws IllegalArgumentException if the text has another format
    */
   public static Incarnation parse(String text) {
     String[] parts = text.split("/", -1);

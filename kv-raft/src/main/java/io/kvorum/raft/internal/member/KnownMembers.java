@@ -23,9 +23,9 @@ import java.util.function.Supplier;
 /**
  * The members of a group whose certificates count at this replica: those of its log.
  *
- * <p>A replica that was away may know only old members, and a new one may lead. So it can ask the
- * members that it knows for the others. Their word holds until they or the log say otherwise.
- * Thread-safe.
+ * <p>A replica that was away may know only old members, and a new member may lead. So the replica
+ * can ask the members that it knows for the other members. Their answer holds until they or the log
+ * say otherwise. Thread-safe.
  */
 public final class KnownMembers {
 
@@ -47,8 +47,9 @@ public final class KnownMembers {
 
   /**
    * @param group id of the Raft group
-   * @param logged tells the address of each member by name; during a change also of one that leaves
-   * @param leads whether this replica does
+   * @param logged returns the address of each member by name; during a change also of a member that
+   *     leaves
+   * @param leads whether this replica leads
    * @param isAdmitted whether its {@link VotingEligibility} is complete
    * @param links ask another member
    */
@@ -69,7 +70,7 @@ public final class KnownMembers {
     this.sinceStart = new ConcurrentHashMap<>(logged.get());
   }
 
-  /** The address of each, by name. */
+  /** The address of each member, by name. */
   Map<String, String> addresses() {
     Map<String, String> own = own();
     heard.keySet().removeIf(member -> own.containsKey(member) || leads.getAsBoolean());
@@ -123,7 +124,8 @@ public final class KnownMembers {
             });
   }
 
-  /* A follower may not know of a removal yet, so its word counts only if no leader has answered. */
+  /* A follower may not know of a removal yet, so its answer counts only if no leader has answered.
+   * */
   private void believe(List<PeerAnswer.Members> answers, Set<String> asked) {
     if (answers.isEmpty()) {
       return;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** What a replica's data directory says of itself. What changes it is durable on return. */
+/** The admission state in a replica's data directory. Every change is durable on return. */
 public interface Memory {
 
   /** This start of the replica. */
@@ -15,7 +15,7 @@ public interface Memory {
   /** Whether the directory holds all that the replica has promised. */
   boolean remembers();
 
-  /** Whether this node has deleted what it once held of the group. */
+  /** Whether this node has deleted its earlier data of the group. */
   boolean isAfterRemoval();
 
   /** The term up to which the replica must not vote; 0 for none. */
@@ -39,12 +39,15 @@ public interface Memory {
    */
   Optional<LogPosition> joinsBehind();
 
-  /** Notes that; {@link #remember} and {@link #forget} end it. */
+  /** Records that position; {@link #remember} and {@link #forget} clear it. */
   void joinBehind(LogPosition committed);
 
-  /** The starts on this directory before the present one, as far as it has kept them. */
+  /** The starts on this directory before the present one, as far as the directory has kept them. */
   List<Incarnation> earlierStarts();
 
-  /** Whether it has forgotten because it was an older copy, and does not remember again yet. */
+  /**
+   * Whether the directory has forgotten its promises because it was an older copy, and does not
+   * remember again yet.
+   */
   boolean isOlderCopy();
 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the checks of a node's groups. The folders of further groups lie in the directory of the
- * first, so they are an older copy if that is one. Thread-safe.
+ * first, so they are an older copy if that directory is. Thread-safe.
  */
 public final class NodeChecks {
 
@@ -15,7 +15,7 @@ public final class NodeChecks {
   private final Set<String> opened = new HashSet<>();
   private @Nullable EligibilityCheck first;
 
-  /** Adds the check of a group, before it starts. That of the first group comes first. */
+  /** Adds the check of a group, before it starts. The check of the first group comes first. */
   public synchronized void add(String group, EligibilityCheck check) {
     boolean isAsAtTheStart = opened.add(group);
     if (first == null) {

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
 /**
- * The members of the group without this replica. One whose directory is new has only its settings
- * to go by at first, and members may have joined and left since these were written. One thread at a
- * time changes it.
+ * The members of the group without this replica. A replica whose directory is new has only its
+ * settings to go by at first, and members may have joined and left since these were written. One
+ * thread at a time may change this object.
  */
 final class OtherMembers {
 
@@ -28,7 +28,8 @@ final class OtherMembers {
 
   private volatile long answerMillis = SHORTEST_ANSWER_MILLIS;
 
-  /* Each with the name by which it is asked, or its address if the settings do not name it. */
+  /* Each member with the name by which it is asked, or its address if the settings do not name it.
+   * */
   private volatile Map<String, String> known = new TreeMap<>();
 
   /**
@@ -64,8 +65,8 @@ final class OtherMembers {
   }
 
   /**
-   * Asks some of them for the members. If they name others than this replica knows, it goes by what
-   * they say, from the next time on.
+   * Asks some members for the member list. If they name other members than this replica knows, the
+   * replica adopts their list, from the next time on.
    *
    * @return whether enough of them know the same members, see {@link Answers#enough}
    */
@@ -94,7 +95,7 @@ final class OtherMembers {
     return false;
   }
 
-  /* Nobody if there was no answer. Version 0.1 changes no members. */
+  /* Empty if there was no answer. Version 0.1 changes no members. */
   private Map<String, String> toldBy(PeerAnswer answer) {
     if (answer instanceof PeerAnswer.Members members) {
       Map<String, String> others = members.addresses();

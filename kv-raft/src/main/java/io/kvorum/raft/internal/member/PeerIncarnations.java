@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this replica has seen of each other one, in the file {@code PEERS}: a line {@code id start
- * address} for each, with the word {@code moved} behind it once the address was another one before,
- * or than the group has for it. Thread-safe.
+ * The newest start that this replica has seen of each other replica, in the file {@code PEERS}.
+ * Each has a line {@code id start address}, followed by the word {@code moved} once the address has
+ * changed or differs from the group's address for that replica. Thread-safe.
  */
 public final class PeerIncarnations {
 
@@ -49,7 +49,7 @@ public final class PeerIncarnations {
     this.file = file;
   }
 
-  /** Reads those of a data directory; none are there at first. */
+  /** Reads the records of a data directory; a new directory has none. */
   public static PeerIncarnations open(Path directory) throws IOException {
     PeerIncarnations opened = new PeerIncarnations(directory.resolve(FILE));
     if (Files.exists(opened.file)) {
@@ -65,23 +65,23 @@ public final class PeerIncarnations {
     return opened;
   }
 
-  /** Removes those of a data directory that nobody has open. */
+  /** Removes the records of a data directory that is not open. */
   public static void forget(Path directory) throws IOException {
     boolean unused = Files.deleteIfExists(directory.resolve(FILE));
     DurableFiles.sync(directory);
   }
 
-  /** The starts of those that have greeted this replica as one that is not admitted, by name. */
+  /** The starts of the replicas that greeted this replica while they were not admitted, by name. */
   synchronized Map<String, Incarnation> newcomers() {
     return Map.copyOf(newcomers);
   }
 
-  /** All that have ever greeted this replica. */
+  /** All replicas that have ever greeted this replica. */
   synchronized Set<String> names() {
     return Set.copyOf(newest.keySet());
   }
 
-  /** The address of each one that has moved, by name: the settings may name the old one. */
+  /** The address of each replica that has moved, by name: the settings may name the old address. */
   public synchronized Map<String, String> moved() {
     return newest.entrySet().stream()
         .filter(replica -> replica.getValue().moved())
@@ -92,10 +92,10 @@ public final class PeerIncarnations {
    * Meets a replica that has started; durable on return.
    *
    * @param earlier the starts that its directory has had before
-   * @param remembers whether it takes its directory for all that it has promised
+   * @param remembers whether the replica believes that its directory holds all its promises
    * @param address where it is reached
-   * @param inGroup where the group has it; null if it is no member yet
-   * @return whether it is mistaken: a later start was seen
+   * @param inGroup its address in the group; null if it is no member yet
+   * @return whether the replica is mistaken: a later start was seen
    */
   public synchronized boolean meet(
       String replica,

@@ -22,7 +22,10 @@ public interface RaftVoter {
   /** Whether the newest configuration in the log gives this replica a vote. */
   boolean isVoter();
 
-  /** The other voters of that configuration, and during a change those of the one before. */
+  /**
+   * The other voters of that configuration, and during a change those of the previous
+   * configuration.
+   */
   Set<String> otherVoters();
 
   /**
@@ -31,18 +34,20 @@ public interface RaftVoter {
    */
   long waitsMillisFor(String leader);
 
-  /** Keeps the replica from becoming a candidate, or lets it. It goes on answering. */
+  /**
+   * Keeps the replica from becoming a candidate, or allows it again. The replica goes on answering.
+   */
   void holdElectionTimer(boolean hold);
 
   /** Makes the present term and vote durable, with the directory entry of their file. */
   void syncTermAndVote() throws IOException;
 
-  /** Becomes a follower in this term if it is a later one. The term is durable on return. */
+  /** Becomes a follower in this term if the term is later. The term is durable on return. */
   void enterTerm(long term) throws IOException;
 
   /** Answers a request for a vote or pre-vote. Term and vote are durable on return. */
   RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException;
 
-  /** Says no to such a request. Changes nothing, and does not block. */
+  /** Refuses a request for a vote or pre-vote. Changes nothing, and does not block. */
   RequestVoteReplyProto refuse(RequestVoteRequestProto request);
 }

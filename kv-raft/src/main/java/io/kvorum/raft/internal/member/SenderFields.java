@@ -11,8 +11,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Kvorum adds to the header of a request of Ratis. They are protobuf fields that Ratis does
- * not know, so Ratis and older releases pass over them.
+ * The fields that Kvorum adds to the header of a Ratis request. They are protobuf fields that Ratis
+ * does not know, so Ratis and older releases skip them.
  */
 public final class SenderFields {
 

@@ -2,14 +2,14 @@
 package io.kvorum.raft.internal.member;
 
 /**
- * How a replica stands to its group, as it tells another one.
+ * A replica's standing in its group, as it reports it to another replica.
  *
- * @param term the highest term it knows of; 0 when it never voted and follows nobody
+ * @param term the highest term it knows of; 0 when it never voted and follows no leader
  * @param remembers whether its directory holds all that it has promised
- * @param outdatesAsker whether it has seen a later start of the asker than the one that asks
+ * @param outdatesAsker whether it has seen a later start of the asker than the start that asks
  * @param beganWithAsker whether the asker's directory was there when the group started for the
  *     first time, and has promised nothing since
- * @param isAfterRemoval whether its node has deleted what it once held of the group
+ * @param isAfterRemoval whether its node has deleted its earlier data of the group
  */
 record Standing(
     long term,
@@ -18,12 +18,12 @@ record Standing(
     boolean beganWithAsker,
     boolean isAfterRemoval) {
 
-  /** Whether it has never promised anything, as far as its directory knows. */
+  /** Whether the replica has never promised anything, as far as its directory knows. */
   boolean isNew() {
     return term == 0 && !remembers;
   }
 
-  /** The same from a replica that has seen a later start of the asker. */
+  /** This standing, for a replica that has seen a later start of the asker. */
   Standing outdatingAsker() {
     return new Standing(term, remembers, true, beganWithAsker, isAfterRemoval);
   }

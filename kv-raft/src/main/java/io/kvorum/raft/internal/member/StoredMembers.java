@@ -20,8 +20,7 @@ public final class StoredMembers {
   private StoredMembers() {}
 
   /**
-   * The address of each one that votes, by name; empty when no entry with them has been committed
-   * yet.
+   * The address of each voter, by name; empty when no configuration entry has been committed yet.
    *
    * @param log directory of the log
    */
@@ -30,7 +29,7 @@ public final class StoredMembers {
   }
 
   /**
-   * The newest entry with members that the replica has applied, or got with a checkpoint.
+   * The newest configuration entry that the replica has applied, or got with a checkpoint.
    *
    * @throws StoreCorruptException if its file is cut or empty; Ratis would start without members
    */

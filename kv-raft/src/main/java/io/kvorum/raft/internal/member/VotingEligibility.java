@@ -9,13 +9,13 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * What a replica may do in its group; the package tells the steps. It is asked for every message of
- * Raft, by any thread, and answers from memory.
+ * What a replica may do in its group; the package describes the steps. Any thread consults this
+ * class for every Raft message, and the class answers from memory.
  */
 public final class VotingEligibility {
 
   private enum Step {
-    /** Hears nobody, and promises nothing. */
+    /** Accepts no messages, and promises nothing. */
     ASKING,
     /** Takes entries, and votes only where its vote cannot do harm. */
     LEARNING,
@@ -27,8 +27,8 @@ public final class VotingEligibility {
    *
    * @param lacks the index that the log of a newcomer must reach before it votes; NEVER if none is
    *     known
-   * @param holdsAll whether it has been reached, or the replica is admitted
-   * @param isOfPair whether it votes without that
+   * @param holdsAll whether that index has been reached, or the replica is admitted
+   * @param isOfPair whether the replica votes without having reached it
    */
   private record State(Step step, long floor, long lacks, boolean holdsAll, boolean isOfPair) {
     boolean votes() {
@@ -42,51 +42,51 @@ public final class VotingEligibility {
   private volatile State state = ASKING; // written under this
   private volatile Runnable changed = () -> {};
 
-  /* The peers that know of this start, and of no later one. */
+  /* The peers that know of this start, and of no later start. */
   private final Set<String> answered = ConcurrentHashMap.newKeySet();
   private volatile BiConsumer<String, Stream<String>> greet = (peer, addresses) -> {};
 
-  /* Members that it has heard of before its own log names them. */
+  /* Members that the replica has heard of before its own log names them. */
   private volatile Set<String> leaders = Set.of();
 
   private volatile boolean standsBack;
   private volatile boolean outlivesRemoval;
 
-  /** Whether it has all its rights. */
+  /** Whether the replica is admitted, with all its rights. */
   public boolean isComplete() {
     return state.step == Step.ADMITTED;
   }
 
-  /** Whether it gets what the group has committed, before it has all its rights. */
+  /** Whether the replica receives committed entries, but is not admitted yet. */
   public boolean isLearning() {
     return state.step == Step.LEARNING;
   }
 
-  /** Whether it may answer anything for which its memory counts. */
+  /** Whether the replica may answer requests that depend on its earlier promises. */
   public boolean hears() {
     return state.step != Step.ASKING;
   }
 
-  /** Whether it may take entries of the leader of this term. */
+  /** Whether the replica may take entries of the leader of this term. */
   public boolean mayFollow(long leaderTerm) {
     State now = state;
     return now.step != Step.ASKING && leaderTerm >= now.floor;
   }
 
-  /** Whether it may vote in this term, for itself too. */
+  /** Whether the replica may vote in this term, for itself too. */
   public boolean mayVote(long term) {
     State now = state;
     return now.votes() && term > now.floor;
   }
 
-  /** Whether it may tell a replica that it would vote for it, in the term after this one. */
+  /** Whether the replica may grant a pre-vote for the term after this one. */
   public boolean mayEncourage(long term) {
     State now = state;
     return now.votes() && term >= now.floor;
   }
 
   /**
-   * Whether it may stand for election.
+   * Whether the replica may stand for election.
    *
    * @param otherVoters as its log has them
    */
@@ -97,11 +97,11 @@ public final class VotingEligibility {
   }
 
   /**
-   * Whether this peer has said that it knows of no later start of this replica. Until then it gets
-   * no vote, acknowledgement or term, because the directory may be an older copy. A peer that has
-   * not said so is greeted now. Does not block.
+   * Whether this peer has said that it knows of no later start of this replica. Until then the peer
+   * gets no vote, acknowledgement or term, because the directory may be an older copy. A peer that
+   * has not said so is greeted now. Does not block.
    *
-   * @param addresses of the peer, in case that the log does not name it
+   * @param addresses of the peer, in case the log does not name it
    */
   boolean isAnsweredBy(String peer, Supplier<Stream<String>> addresses) {
     if (hasAnswered(peer)) {
@@ -115,7 +115,10 @@ public final class VotingEligibility {
     return answered.contains(peer);
   }
 
-  /** Keeps it from beginning an election, or lets it again. It votes all the same. */
+  /**
+   * Keeps the replica from beginning an election, or allows elections again. The replica still
+   * votes.
+   */
   public void standBack(boolean back) {
     standsBack = back;
   }
@@ -133,12 +136,12 @@ public final class VotingEligibility {
     return standsBack;
   }
 
-  /** It takes these for members, whatever its own log says. */
+  /** Treats these replicas as members, regardless of the local log. */
   public void follows(Set<String> members) {
     leaders = Set.copyOf(members);
   }
 
-  /** Whether it takes this replica for a member before its own log names it. */
+  /** Whether the given replica counts as a member before the local log names it. */
   boolean follows(String replica) {
     return leaders.contains(replica);
   }
@@ -148,7 +151,7 @@ public final class VotingEligibility {
     greet = greeting;
   }
 
-  /** Sets what runs after each step of the admission. */
+  /** Sets the action that runs after each step of the admission. */
   void onChange(Runnable action) {
     changed = action;
   }
@@ -158,19 +161,22 @@ public final class VotingEligibility {
     answered.add(peer);
   }
 
-  /** The highest term that it may have promised something in, beside the one it is in. */
+  /**
+   * The highest term in which the replica may have promised something, besides its current term.
+   */
   public long floor() {
     return state.floor;
   }
 
-  /** Its directory has turned out to be an older copy. */
+  /** Returns to asking, because the directory has turned out to be an older copy. */
   void ask() {
     set(ASKING);
     answered.clear();
   }
 
   /**
-   * It has found out below which term it may have promised something.
+   * Starts learning: the replica has found the bound on the terms in which it may have promised
+   * something.
    *
    * @param isOfPair whether the group has just one other member
    */
@@ -178,12 +184,18 @@ public final class VotingEligibility {
     set(new State(Step.LEARNING, floor, NEVER, false, isOfPair));
   }
 
-  /** It is a newcomer, and votes once its log holds what a leader has committed without it. */
+  /**
+   * Starts learning as a newcomer, which votes once its log holds the entries that a leader has
+   * committed without it.
+   */
   void learnUpTo(LogPosition committed) {
     set(new State(Step.LEARNING, committed.term(), committed.index(), false, state.isOfPair));
   }
 
-  /** Its log ends here. An entry of an earlier term may be one that was never committed. */
+  /**
+   * Reports the end of the replica's log. An entry of an earlier term may never have been
+   * committed.
+   */
   synchronized void logEndsAt(LogPosition last) {
     State now = state;
     if (!now.holdsAll && last.term() >= now.floor && last.index() >= now.lacks) {
@@ -191,7 +203,7 @@ public final class VotingEligibility {
     }
   }
 
-  /** Its directory holds all that it has promised, and says so durably. */
+  /** Admits the replica: its directory holds all its promises, and records that durably. */
   void admit(long votesAbove) {
     set(new State(Step.ADMITTED, votesAbove, NEVER, true, false));
   }

@@ -6,12 +6,12 @@ public enum Bootstrap {
   /** The settings name the members or a group to join, or the replica has no fixed address. */
   NAMED,
   /**
-   * It joins the seeds. It founds a group on a directory that was prepared for that, or by {@link
-   * Formation} if the number of replicas is set.
+   * The replica joins the seeds. It founds a group on a directory that was prepared for that, or by
+   * {@link Formation} if the number of replicas is set.
    */
   SEEDS,
-  /** It founds a group of one at a fixed address, unless a group calls it there. */
+  /** The replica founds a group of one at a fixed address, unless a group calls it there. */
   LONE,
-  /** It was to found a group of one, and joins the group that has called it. */
+  /** The replica was to found a group of one, and joins the group that has called it. */
   CALLED
 }

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * LOCK      held by the process that has it open
- * IDENTITY  whose data it is, see {@link ReplicaIdentity}
- * PEERS     what was seen of the other replicas, see {@link PeerIncarnations}
+ * IDENTITY  the owner of the data, see {@link ReplicaIdentity}
+ * PEERS     the known starts of the other replicas, see {@link PeerIncarnations}
  * raft/     the Raft log, votes and checkpoints, as Ratis lays them out
  * store/    the replicated key space
  * local/    the node-local key space: a database of its own, so no install touches it
@@ -52,7 +52,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Makes the directory and what is missing in it, durably, and locks it.
+   * Makes the directory and its missing parts, durably, and locks it.
    *
    * @throws io.kvorum.api.InvalidArgumentException if it holds the data of another replica
    * @throws io.kvorum.api.StoreLockedException if it is open already, here or in another process
@@ -82,7 +82,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /*
-   * A founder that gets its lost data back passes through the time when it was the only member. If it stops there, Ratis would elect it at the next start without asking for a vote. So it begins anew. The store goes first: after a crash in between, the log still asks for this step.
+   * A founder that gets its lost data back passes through the time when it was the only member. If
+   * it stops there, Ratis would elect it at the next start without asking for a vote. So the
+   * founder begins anew. The store goes first: after a crash in between, the log still asks for
+   * this step.
    */
   private void setAsideIfAlone(NodeSettings settings) throws IOException {
     Path log = log(settings);
@@ -142,7 +145,7 @@ public final class DataDirectory implements AutoCloseable {
     return log(root, settings.cluster());
   }
 
-  /** The same by the name of the cluster. */
+  /** The log directory for the cluster with this name. */
   public static Path log(Path root, String cluster) {
     String group = NodeSettings.idOf(cluster).toString();
     return root.resolve("raft").resolve(group).resolve("current");
@@ -152,7 +155,7 @@ public final class DataDirectory implements AutoCloseable {
     return root;
   }
 
-  /** What it says of itself. */
+  /** The identity that the directory records. */
   public ReplicaIdentity identity() {
     return identity;
   }
@@ -183,7 +186,7 @@ public final class DataDirectory implements AutoCloseable {
     return root.resolve("local");
   }
 
-  /** Unlocks it. */
+  /** Unlocks the directory. */
   @Override
   public void close() {
     try {

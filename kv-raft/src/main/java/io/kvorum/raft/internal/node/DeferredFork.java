@@ -31,10 +31,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Begins a new history at the first start of a directory that was restored or recovered without
- * one. Release 0.2 knows no histories, and {@link HistoryFork} begins none below their feature
- * level.
+ * beginning a history. Release 0.2 knows no histories, and {@link HistoryFork} begins none below
+ * their feature level.
  *
- * <p>Two files in the directory each hold a decimal timestamp, the last one of the old history:
+ * <p>Two files in the directory each hold a decimal timestamp, the last timestamp of the old
+ * history:
  *
  * <pre>
  * RESTORED  left by HistoryFork; it counts only until a replica has run on the directory
@@ -44,9 +45,9 @@ import org.slf4j.LoggerFactory;
 public final class DeferredFork {
 
   /*
-   * Release 0.2 leaves no note, but its work can be told from the log. After a restore the log has
-   * a checkpoint, and neither entries nor members. A recovery writes the members as if they were the
-   * entry after the last one. The first election ends both states.
+   * Release 0.2 leaves no note, but its restores and recoveries can be recognised from the log.
+   * After a restore the log has a checkpoint, and neither entries nor members. A recovery writes
+   * the members as if they were the entry after the last one. The first election ends both states.
    */
 
   private static final Logger LOG = LoggerFactory.getLogger(DeferredFork.class);
@@ -71,8 +72,8 @@ public final class DeferredFork {
   }
 
   /**
-   * Begins the history that a directory lacks, if it does; durable on return. To be called before
-   * the directory is opened.
+   * Begins the history that a directory lacks, if any; durable on return. To be called before the
+   * directory is opened.
    *
    * @param allowedLevel a store is not raised above it, and then goes on without a history
    * @throws InvalidArgumentException if release 0.2 has damaged the store; nothing was changed
@@ -181,7 +182,7 @@ public final class DeferredFork {
     return OptionalLong.of(Math.max(history.beginTs(), lastChange(store)));
   }
 
-  /* The restore of 0.2 has moved the store's time on. The backup ended here, or a little later. */
+  /* The restore of 0.2 has advanced the store's time. The backup ended here, or a little later. */
   private static long lastChange(StoreReader store) {
     long low = store.minRetainedTs();
     long high = store.lastCommitTs();

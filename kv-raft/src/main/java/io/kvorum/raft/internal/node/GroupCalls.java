@@ -34,7 +34,7 @@ public final class GroupCalls implements ServerInterceptor {
   /**
    * One such request.
    *
-   * @param history that of the caller; null if it knows none
+   * @param history the caller's history; null if the caller knows none
    * @param leaderTerm empty if the caller does not lead
    * @param addresses of the other members, as far as the request tells them
    */
@@ -77,7 +77,7 @@ public final class GroupCalls implements ServerInterceptor {
   }
 
   /**
-   * Looks at a request of another history, which is refused anyway. A member that has just started
+   * Inspects a request of another history, which is refused anyway. A member that has just started
    * greets, and asks for no vote until it is answered.
    */
   void refused(Addressed addressed, PeerIdentity sender) {

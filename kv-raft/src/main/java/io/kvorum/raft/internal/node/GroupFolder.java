@@ -21,14 +21,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Where a node keeps a group that is not its first one: {@code groups/NAME} in the data directory.
- * It looks like a data directory of its own, without a node-local store. The file {@code GROUP}
- * says that the group starts with the node, and with which members it was made: {@code
- * n1=host:port,n2=host:port,...}. In its place stands {@code join} if the node has joined the group
- * later, or has recovered it. The empty file {@code RECOVERED} says that the group began anew with
- * this node alone. The file {@code REMOVED} stays behind when the node deletes what it holds of the
- * group, as other nodes may still hold some. It is empty, or says {@code deleting} until all is
- * gone.
+ * Where a node keeps a group that is not its first group: {@code groups/NAME} in the data
+ * directory. The folder looks like a data directory of its own, without a node-local store. The
+ * file {@code GROUP} says that the group starts with the node, and with which members it was made:
+ * {@code n1=host:port,n2=host:port,...}. In its place stands {@code join} if the node has joined
+ * the group later, or has recovered it. The empty file {@code RECOVERED} says that the group began
+ * anew with this node alone. The file {@code REMOVED} stays behind when the node deletes its data
+ * of the group, as other nodes may still hold data. It is empty, or says {@code deleting} until all
+ * is gone.
  */
 public record GroupFolder(String name, Path path) {
 
@@ -54,12 +54,12 @@ public record GroupFolder(String name, Path path) {
     }
   }
 
-  /** The folder of a group, there or not. */
+  /** The folder of a group, whether it exists or not. */
   public static GroupFolder of(DataDirectory node, String name) {
     return of(node.root(), name);
   }
 
-  /** The same in the data directory with this path. */
+  /** The folder of a group in the data directory with this path. */
   public static GroupFolder of(Path node, String name) {
     return new GroupFolder(name, node.resolve(GROUPS).resolve(name));
   }
@@ -69,7 +69,7 @@ public record GroupFolder(String name, Path path) {
     return of(node, ".restoring");
   }
 
-  /** Those that start with the node. */
+  /** The folders of the groups that start with the node. */
   public static List<GroupFolder> all(Path node) throws IOException {
     List<GroupFolder> found = new ArrayList<>();
     Path groups = node.resolve(GROUPS);
@@ -140,15 +140,15 @@ public record GroupFolder(String name, Path path) {
         && !(Files.exists(note()) && Files.readString(note()).equals(DELETING));
   }
 
-  /** From now on it does not; its data stay. Durable on return. */
+  /** From now on the group does not start with the node; its data stay. Durable on return. */
   public void end() throws IOException {
     boolean unused = Files.deleteIfExists(path.resolve(FILE));
     DurableFiles.sync(path);
   }
 
   /**
-   * Deletes what the node holds of the group, and notes durably that it has done so, unless the
-   * replica never took part.
+   * Deletes the node's data of the group, and notes durably that it has done so, unless the replica
+   * never took part.
    */
   public void delete() throws IOException {
     if (wasUsed()) {
@@ -160,8 +160,8 @@ public record GroupFolder(String name, Path path) {
   }
 
   /**
-   * Moves what the node holds of the group to {@code outdated/} in its data directory, where
-   * nothing reads or deletes it. The group is then {@link #delete deleted} here. Durable on return.
+   * Moves the node's data of the group to {@code outdated/} in its data directory, where nothing
+   * reads or deletes them. The group is then {@link #delete deleted} here. Durable on return.
    */
   public void setAside() throws IOException {
     if (DurableFiles.list(path).stream().allMatch(note()::equals)) {
@@ -175,7 +175,7 @@ public record GroupFolder(String name, Path path) {
     DurableFiles.replace(note(), new byte[0]);
   }
 
-  /** Has a restored directory take the place of this one, and start with the node. */
+  /** Replaces this folder with a restored directory, whose group then starts with the node. */
   public void replaceBy(GroupFolder restored) throws IOException {
     setAside();
     DurableFiles.deleteTree(path);
@@ -212,7 +212,7 @@ public record GroupFolder(String name, Path path) {
     try {
       return ReplicaIdentity.read(path).remembers();
     } catch (StoreCorruptException e) {
-      return true; // nobody can say that it has not
+      return true; // it cannot be ruled out
     }
   }
 }

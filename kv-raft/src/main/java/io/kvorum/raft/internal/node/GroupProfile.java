@@ -5,7 +5,7 @@ import io.kvorum.api.StoreOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All in which the groups of a node differ, beside their directories and members.
+ * The settings in which the groups of a node differ, beside their directories and members.
  *
  * @param name null for the first group, which messages reach without naming it
  * @param entryValueBytes the longest value that one log entry can carry; a longer write is staged
@@ -25,7 +25,7 @@ public record GroupProfile(
 
   private static final int SMALL_STEP_BYTES = 256 * 1024;
 
-  /** Of the group that every node has. */
+  /** The profile of the first group, which every node has. */
   public static GroupProfile first(StoreOptions options) {
     return new GroupProfile(
         null,
@@ -35,7 +35,10 @@ public record GroupProfile(
         "move its data directory away and start it with join(\"host:port\"), the address of a member");
   }
 
-  /** Of any other one. Most of them are idle, and should take little memory and disk. */
+  /**
+   * The profile of a further group. Most further groups are idle, and should take little memory and
+   * disk.
+   */
   static GroupProfile further(String name) {
     return new GroupProfile(
         name,

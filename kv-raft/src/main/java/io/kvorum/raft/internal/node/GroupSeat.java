@@ -10,12 +10,12 @@ import io.kvorum.raft.internal.ratis.Roster;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 
 /**
- * The place of one group at the port of its node.
+ * The handle of one group at the port of its node.
  *
  * @param server the group in the Raft server behind the port
- * @param members who belongs to the group, as its log says
+ * @param members the members according to the group's log
  * @param links to the other replicas
- * @param roster tells how each member does
+ * @param roster reports the status of each member
  * @param eligibility how far this replica may take part
  * @param gate through which its votes pass
  */

@@ -30,7 +30,8 @@ import org.apache.ratis.util.SizeInBytes;
 /**
  * Begins a new history on a store that was restored or recovered, while no replica runs on it. A
  * store below {@link Request#HISTORY_LEVEL} keeps its level, so that the release which wrote it can
- * still start on it. It gets new terms and timestamps here, and its id from {@link DeferredFork}.
+ * still start on it. Such a store gets new terms and timestamps here, and its id from {@link
+ * DeferredFork}.
  */
 public final class HistoryFork {
 
@@ -46,10 +47,11 @@ public final class HistoryFork {
   /**
    * Gives the store a new history, and the data directory an empty Raft log that begins with a
    * checkpoint of the store. Durable on return. Terms and timestamps of the new history are later
-   * than those of the old one, also than those that were left out.
+   * than those of the old history, including any that the restore left out.
    *
    * <p>Transactions over several groups that were under way end. All groups of a backup are of one
-   * moment: what was decided before it is committed everywhere, and the rest never was.
+   * moment: transactions decided before that moment are committed everywhere, and the others were
+   * never decided.
    *
    * @param store fsyncs its writes
    */
@@ -59,10 +61,10 @@ public final class HistoryFork {
   }
 
   /**
-   * The same for one of several groups.
+   * Begins a history for one of several groups.
    *
    * @param momentTs of all groups; a quiet group has left nothing out between its last commit and
-   *     it
+   *     this moment
    */
   static void begin(CheckpointableStore store, Path root, String cluster, long momentTs)
       throws IOException {
@@ -74,22 +76,27 @@ public final class HistoryFork {
   }
 
   /**
-   * The same for a group whose cluster goes on. Its transactions over several groups stay as they
-   * are, and end as their coordinators decide.
+   * Begins a history for a group whose cluster goes on. Its transactions over several groups stay
+   * as they are, and end as their coordinators decide.
    */
   public static void beginInCluster(CheckpointableStore store, Path root, String cluster)
       throws IOException {
     beginInCluster(store, root, cluster, 0);
   }
 
-  /** The same above the beginning of an earlier fork, which may lie ahead of this host's clock. */
+  /**
+   * Begins a history in a running cluster, above the beginning of an earlier fork, which may lie
+   * ahead of this host's clock.
+   */
   static void beginInCluster(CheckpointableStore store, Path root, String cluster, long forkedAt)
       throws IOException {
     fork(store, root, store.lastCommitTs(), forkedAt, List.of());
     beginLog(store, root, cluster);
   }
 
-  /** The same for a store whose time has gone on since its last commit of the old history. */
+  /**
+   * Begins a history for a store whose time has gone on since its last commit of the old history.
+   */
   static void beginAfter(CheckpointableStore store, Path root, String cluster, long parentTs)
       throws IOException {
     long now = Ticker.SYSTEM.epochMillis();
@@ -150,7 +157,7 @@ public final class HistoryFork {
             ? List.of(new Request.Clock(momentTs), fork)
             : List.of(fork));
     ends.forEach(end -> entries.add(List.of(end)));
-    // Release 0.2 counts seconds, and a later restore of its own must come out above this one.
+    // Release 0.2 counts seconds, and a later restore of its own must come out above this term.
     append(store, termAbove(store, hasHistories ? now : now / 1000), entries);
   }
 
@@ -182,7 +189,8 @@ public final class HistoryFork {
             .setStorageFreeSpaceMin(SizeInBytes.valueOf(0))
             .build()) {
       storage.initialize();
-      // No replica of the old group has been in this term, so its log cannot pass for this one's.
+      // No replica of the old group has been in this term, so its log cannot pass for the new
+      // group's log.
       long above = store.appliedPosition().term() + 1;
       storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(above, null));
       CheckpointExport.begin(

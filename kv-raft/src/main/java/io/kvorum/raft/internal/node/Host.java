@@ -16,16 +16,16 @@ import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 
 /**
- * What all groups of a node share, but for the port.
+ * The node context: all resources that the groups of a node share, except the port.
  *
  * @param cache the memory that the replicated stores share
  * @param privateStore the key space of this replica alone
- * @param scheduler for all that waits
- * @param threads run asynchronous calls, and what users hang on their futures
+ * @param scheduler for all timers
+ * @param threads run asynchronous calls, and the callbacks of users' futures
  * @param answerers read the stores for other nodes and for clients
  * @param reserve guards the disk
  * @param blobs of large values
- * @param keeper keeps them in step with the groups
+ * @param keeper keeps the blobs in step with the groups
  * @param scrubber verifies the files of all groups
  */
 public record Host(
@@ -47,7 +47,7 @@ public record Host(
   private static final int ANSWERERS = 4;
   private static final int LOOKS = 10;
 
-  /** Opens them; {@code opened} closes them again when a later step of the start fails. */
+  /** Opens the resources; {@code opened} closes them again when a later step of the start fails. */
   public static Host open(NodeSettings settings, NodeMemory memory, Opened opened) {
     String id = settings.self().id();
     DataDirectory directory = opened.add(DataDirectory.open(settings));
@@ -59,7 +59,7 @@ public record Host(
                 directory.local(),
                 settings
                     .storeOptions()
-                    // Its direct family fsyncs always; no other writes to it.
+                    // The direct family always fsyncs, and no other family writes to this store.
                     .withFsmSyncMode(SyncMode.SYNC)
                     .withMemoryBudget(memory.local())));
     Scheduler scheduler = opened.add(new Scheduler(id));
@@ -68,7 +68,8 @@ public record Host(
     int atOnce = (int) Math.max(2, Math.min(halfInFlight, MOST_BLOBS));
     BlobStore blobStore = BlobStore.open(directory.parts());
     NodeBlobs blobs = opened.add(NodeBlobs.open(id, blobStore, atOnce, reserve));
-    // What an interrupted write has left is looked for as often as such a write may stand still.
+    // The remains of an interrupted write are searched for as often as such a write may stand
+    // still.
     Duration deleteAfter = settings.uploadTimeToLive().dividedBy(LOOKS);
     BlobRepair keeper =
         opened.add(
@@ -97,8 +98,8 @@ public record Host(
   }
 
   /**
-   * What another group of the node gets: a directory and a share of the timer of its own, and
-   * everything else in common with the first group.
+   * The context of a further group: a directory and a share of the timer of its own, and everything
+   * else in common with the first group.
    */
   public Host forGroup(NodeSettings ofGroup, Opened opened) {
     DataDirectory itsDirectory = opened.add(DataDirectory.open(ofGroup));

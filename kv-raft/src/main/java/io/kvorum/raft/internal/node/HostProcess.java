@@ -6,13 +6,13 @@ import org.apache.ratis.util.ExitUtils;
 /**
  * Keeps Ratis from ending the process it is embedded in, and from keeping it alive. Ratis calls
  * System.exit when it cannot listen, and installs a handler that does so for any uncaught exception
- * of any thread. Its threads are daemons only if those are that make them.
+ * of any thread. Its threads are daemons only if the threads that create them are daemons.
  */
 public final class HostProcess {
 
   private HostProcess() {}
 
-  /** Takes both away, and gives the process its own handler back. Idempotent. */
+  /** Disables both behaviours, and gives the process its own handler back. Idempotent. */
   public static synchronized void protect() {
     Thread.UncaughtExceptionHandler own = Thread.getDefaultUncaughtExceptionHandler();
     ExitUtils.disableSystemExit();

@@ -11,7 +11,7 @@ import org.apache.ratis.statemachine.StateMachine;
 /** A group as the port knows it. */
 public interface HostedGroup extends AppendsInTurn.Parts {
 
-  /** What Ratis applies the log to. */
+  /** The state machine that Ratis applies the log to. */
   StateMachine stateMachine();
 
   /** See {@link io.kvorum.raft.internal.rpc.RpcServer.Handler}. */

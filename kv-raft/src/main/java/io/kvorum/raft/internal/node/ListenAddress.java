@@ -7,7 +7,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 
-/** Tries addresses before Ratis does, whose answer to a taken one is to end the process. */
+/** Tries addresses before Ratis does, because Ratis ends the process if an address is taken. */
 public final class ListenAddress {
 
   private ListenAddress() {}

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Looks up the host names of a group when a replica starts. A name that is not known yet is no
- * reason to refuse the start, for its machine may come later: it is told once.
+ * reason to refuse the start, for its machine may come later: the name is logged once.
  */
 public final class MemberNames {
 
@@ -45,7 +45,7 @@ public final class MemberNames {
   /**
    * The full name of this host.
    *
-   * @throws InvalidArgumentException if it is not known when the time has passed
+   * @throws InvalidArgumentException if the name is not known when the time has passed
    */
   public static String ownHost(Duration patience) {
     return await(
@@ -67,7 +67,7 @@ public final class MemberNames {
   /**
    * The address of a member's host.
    *
-   * @throws InvalidArgumentException if it is not known when the time has passed
+   * @throws InvalidArgumentException if the address is not known when the time has passed
    */
   public static InetAddress addressOf(Member member, Duration patience) {
     return await(
@@ -128,7 +128,7 @@ public final class MemberNames {
 
   static void check(String self, List<Member> members, Names names) {
     if (members.size() == 1) {
-      return; // nobody looks for it
+      return; // no other member looks it up
     }
     List<CompletableFuture<InetAddress[]>> found = new ArrayList<>();
     for (Member member : members) {
@@ -180,7 +180,7 @@ public final class MemberNames {
     return found;
   }
 
-  /** None if they are not known in time. */
+  /** Empty if the addresses are not known in time. */
   private static InetAddress[] await(CompletableFuture<InetAddress[]> found, long deadline) {
     try {
       return found.get(Math.max(0, deadline - Ticker.SYSTEM.nanos()), TimeUnit.NANOSECONDS);

@@ -20,11 +20,11 @@ import io.kvorum.store.MemoryBudget;
  * can spare them.
  *
  * <p>The first three parts follow from limits the user set, so a budget that cannot hold them
- * beside two stores is refused. They are the leader's; a replica that follows has in their place
- * two appends that it has not answered, and what it has appended and not applied, which {@code
- * Backlog} limits. Not in here: what gRPC keeps in direct memory on its way through a socket. That
- * pool belongs to the JVM, not to a replica, and has a bound of its own, {@code
- * -XX:MaxDirectMemorySize}.
+ * beside two stores is refused. These parts are the leader's; a follower has in their place two
+ * appends that it has not answered, and the entries that it has appended and not applied, which
+ * {@code Backlog} limits. Not included: the direct memory in which gRPC keeps bytes on their way
+ * through a socket. That pool belongs to the JVM, not to a replica, and has a bound of its own,
+ * {@code -XX:MaxDirectMemorySize}.
  */
 public record NodeMemory(
     long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {
@@ -34,7 +34,7 @@ public record NodeMemory(
   private static final long HIGHEST_SEGMENT_CACHE = 8L * RaftSettings.SEGMENT_BYTES;
 
   /**
-   * The split of what the settings give.
+   * The split of the budget in the settings.
    *
    * @throws InvalidArgumentException if it is too little for the limits in the settings
    */

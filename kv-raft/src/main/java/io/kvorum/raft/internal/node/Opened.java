@@ -5,7 +5,10 @@ import io.kvorum.api.KvException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** What the start of a replica has opened, to be closed at its end or when a later step fails. */
+/**
+ * The resources that the start of a replica has opened, to be closed at its end or when a later
+ * step fails.
+ */
 public final class Opened {
 
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
@@ -27,10 +30,7 @@ public final class Opened {
     }
   }
 
-  /**
-   * Closes everything in the same order, each whatever becomes of the others; throws the first
-   * failure.
-   */
+  /** Closes everything in the same order, even if some parts fail; throws the first failure. */
   public void close() {
     KvException failures = new KvException("the replica was not closed cleanly");
     undo(failures);

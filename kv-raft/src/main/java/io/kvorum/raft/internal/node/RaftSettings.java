@@ -22,7 +22,8 @@ public final class RaftSettings {
   private static final int MIB = 1024 * 1024;
   public static final int SEGMENT_BYTES = 4 * MIB;
   private static final int SNAPSHOT_CHUNK_BYTES = 4 * MIB;
-  /* Pairs of a pause, drawn anew between its half and its one and a half, and how often it is. */
+  /* Pairs of a pause and its number of repetitions. Each pause is drawn anew between 0.5 and 1.5
+   * times its value. */
   private static final String PAUSES_AFTER_ERRORS = "1ms, 10, 250ms, 2000000000";
   static final TimeDuration NEVER = TimeDuration.valueOf(3650, TimeUnit.DAYS);
   private static final int RECORD_OVERHEAD_BYTES = 64 * 1024;
@@ -46,18 +47,19 @@ public final class RaftSettings {
 
   private static void times(RaftProperties raft, NodeSettings node) {
     // Well above Ratis's 150 to 300 ms: a collector's pause is not an election. Not higher, because
-    // a follower looks at the last word of its leader only between two sleeps of this length, so
-    // that fail-over takes one and a half of them as a rule and two at worst.
+    // a follower checks when it last heard from its leader only between two sleeps of this length,
+    // so that fail-over takes one and a half sleeps as a rule and two at worst.
     RaftServerConfigKeys.Rpc.setTimeoutMin(raft, time(node.electionMin()));
     RaftServerConfigKeys.Rpc.setTimeoutMax(raft, time(node.electionMax()));
-    // Before the first leader there is nobody whose pause one could mistake: be quick. A replica
-    // that comes back into a running group asks for a pre-vote first, so it disturbs nobody.
+    // Before the first leader no pause of a leader can be mistaken for a failure, so be quick. A
+    // replica that comes back into a running group asks for a pre-vote first, so it disturbs no
+    // leader.
 
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
         raft, time(node.electionMin().dividedBy(4)));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
         raft, time(node.electionMax().dividedBy(4)));
-    // A replica that is away is looked for again within a second, however long it was away; of a
+    // A replica that is away is contacted again within a second, however long it was away; for a
     // host that answers nothing at all, the connection attempt takes its own time.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(raft, PAUSES_AFTER_ERRORS);
     // A leader that has lost its majority steps down. For this time it does not stand again,
@@ -74,7 +76,7 @@ public final class RaftSettings {
     RaftServerConfigKeys.RetryCache.setExpiryTime(raft, TimeDuration.valueOf(2, TimeUnit.SECONDS));
   }
 
-  /** After which a request to another replica that has no answer ends the connection. */
+  /** The time after which a request to another replica that has no answer ends the connection. */
   static Duration linkTimeout(NodeSettings node) {
     Duration link = node.requestTimeout().multipliedBy(2);
     return link.compareTo(SHORTEST_LINK_TIMEOUT) < 0 ? SHORTEST_LINK_TIMEOUT : link;
@@ -95,18 +97,18 @@ public final class RaftSettings {
     RaftServerConfigKeys.Log.setLogMetadataEnabled(raft, false);
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(
         raft, TimeDuration.valueOf(0, TimeUnit.MILLISECONDS));
-    // What that leaves undone is done by AppendsInTurn.
+    // AppendsInTurn does the work that this setting leaves undone.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(raft, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(raft, SizeInBytes.valueOf(SEGMENT_BYTES));
-    // Smaller steps change neither speed nor bytes with many writers, and cost a lone one more.
+    // Smaller steps change neither speed nor bytes with many writers, and cost a lone writer more.
     RaftServerConfigKeys.Log.setPreallocatedSize(
         raft, SizeInBytes.valueOf(node.profile().preallocatedBytes()));
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(raft, 8);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
         raft, SizeInBytes.valueOf(memory.segmentCache()));
     // The state machine has the log cut, even while a replica is away, but for a tail; the tail
-    // that Ratis knows is of so many entries, whatever they hold. By itself Ratis cuts only after
-    // a checkpoint that it was asked for, and then no more than every replica has.
+    // that Ratis knows is a number of entries, regardless of their size. By itself Ratis cuts only
+    // after a checkpoint that it was asked for, and then no more than every replica has.
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(raft, false);
     RaftServerConfigKeys.Log.setPurgeGap(raft, 1);
     RaftServerConfigKeys.Log.setPurgePreservationLogNum(raft, 0);
@@ -120,17 +122,17 @@ public final class RaftSettings {
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
         raft, SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
     GrpcConfigKeys.setMessageSizeMax(raft, SizeInBytes.valueOf(messageBytes(node)));
-    // They pass an append that waits its turn.
+    // Heartbeats overtake an append that waits its turn.
     GrpcConfigKeys.Server.setHeartbeatChannel(raft, true);
     // AppendWindow allows fewer.
     GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(raft, Pacing.MOST);
     // An append that finds the queue of the log's writer full waits with the log locked, and until
-    // it is taken nothing is applied. So all appends fit: in bytes, and whatever their number.
+    // it is taken nothing is applied. So all appends fit: in bytes, and in any number.
     long appends = Math.max(node.maxBytes(), (long) AppendWindow.OF_ANY_SIZE * entry) + 64L * MIB;
     RaftServerConfigKeys.Log.setQueueByteLimit(
         raft, SizeInBytes.valueOf(Math.min(appends, Integer.MAX_VALUE - MIB)));
     RaftServerConfigKeys.Log.setQueueElementLimit(raft, Integer.MAX_VALUE);
-    // The node's own bounds come first, and say so without a word from Ratis.
+    // The node's own bounds come first, and report the overload before Ratis does.
     RaftServerConfigKeys.Write.setElementLimit(raft, Integer.MAX_VALUE / 2);
     RaftServerConfigKeys.Write.setByteLimit(raft, SizeInBytes.valueOf(1L << 50));
   }
@@ -144,7 +146,7 @@ public final class RaftSettings {
   }
 
   private static void checkpoints(RaftProperties raft) {
-    // The state machine takes them by itself: it knows how many bytes the log has grown by.
+    // The state machine takes checkpoints by itself: it knows how many bytes the log has grown by.
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(raft, false);
     RaftServerConfigKeys.Snapshot.setRetentionFileNum(raft, 2);
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(raft, false);

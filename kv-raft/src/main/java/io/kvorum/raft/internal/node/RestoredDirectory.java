@@ -25,12 +25,14 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Makes the data directory of a replica from a backup, before its first start. It is that of a
- * group of one: empty replicas beside it could elect each other, and the backup would be lost.
+ * Makes the data directory of a replica from a backup, before its first start. The directory is
+ * that of a group of one: empty replicas beside it could elect each other, and the backup would be
+ * lost.
  */
 public final class RestoredDirectory {
 
-  /* A directory says first that it is in use, and last whose it is: a start refuses one in between. */
+  /* A directory is first marked as in use, and gets its owner last: a start refuses a directory in
+   * between. */
 
   private static final String LOST_AND_FOUND = "lost+found"; // of a disk that is mounted here
 
@@ -47,7 +49,7 @@ public final class RestoredDirectory {
   /**
    * Fills the directory.
    *
-   * @param upTo as in {@link Restore#fill}, which tells the rest as well
+   * @param upTo as in {@link Restore#fill}, which documents the other details too
    * @return the last commit that was restored
    * @throws InvalidArgumentException if the directory holds something, or the group is not of one;
    *     nothing was changed
@@ -68,7 +70,7 @@ public final class RestoredDirectory {
    *
    * @param ofGroup name this node alone
    * @param parts of the node
-   * @param forkedAt when the newest history of the group began; the new one begins later
+   * @param forkedAt when the newest history of the group began; the new history begins later
    * @param check sees the store first, and may refuse it
    * @return the last commit that was restored
    */
@@ -176,7 +178,7 @@ public final class RestoredDirectory {
     }
   }
 
-  /* What was written goes, so that the call can be repeated. */
+  /* Deletes the written files, so that the call can be repeated. */
   private void clear(Throwable failure) {
     try {
       for (Path part : content()) {

@@ -13,7 +13,7 @@ import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
  * The instances that the seeds lead to now.
  *
  * @param addresses one for each instance. A name that is not known stays as it is
- * @param isOpen whether DNS decides how many they are, so that more may appear
+ * @param isOpen whether DNS decides their number, so that more may appear
  */
 record Seeds(Set<String> addresses, boolean isOpen) {
 

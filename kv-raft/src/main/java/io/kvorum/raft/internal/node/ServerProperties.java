@@ -11,9 +11,10 @@ import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of the Raft server. Ratis has one set of them for all groups, and one thread in
+ * The settings of the Raft server. Ratis has one set of settings for all groups, and one thread in
  * which it makes groups. While a group is added, that thread is told the settings of the group:
- * where its log is, and how large its buffers are. All others are told those of the server.
+ * where its log is, and how large its buffers are. All other threads get the settings of the
+ * server.
  */
 final class ServerProperties extends RaftProperties {
 
@@ -30,7 +31,7 @@ final class ServerProperties extends RaftProperties {
   private volatile long startedNanos = Ticker.SYSTEM.nanos();
   private volatile @Nullable RaftProperties added;
 
-  /* Ratis reads the lower bound, then the upper one. Both must come from one choice. */
+  /* Ratis reads the lower bound, then the upper bound. Both must come from one choice. */
   @SuppressWarnings("ThreadLocalUsage")
   private final ThreadLocal<RaftProperties> timeouts = ThreadLocal.withInitial(this::firstElection);
 
@@ -45,17 +46,17 @@ final class ServerProperties extends RaftProperties {
     // For the server this key means the pause of the JVM after which all leaders step down, lone
     // ones too. A leader that has missed its majority for so long does that by itself.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(this, RaftSettings.NEVER);
-    // Ratis reads these for each election. A lone voter waits for no answers.
+    // Ratis reads these timeouts for each election. A lone voter waits for no answers.
     Rpc.setFirstElectionTimeoutMin(whileAlone, Rpc.firstElectionTimeoutMin(first).multiply(HASTE));
     Rpc.setFirstElectionTimeoutMax(whileAlone, Rpc.firstElectionTimeoutMax(first).multiply(HASTE));
-    // Ratis keeps the short timeouts until it knows a leader. With votes that take longer, it never
-    // would.
+    // Ratis keeps the short timeouts until it knows a leader. With votes that take longer, Ratis
+    // would never learn of a leader.
     Rpc.setFirstElectionTimeoutMin(afterStart, Rpc.timeoutMin(first));
     Rpc.setFirstElectionTimeoutMax(afterStart, Rpc.timeoutMax(first));
     this.startNanos = START_TIMEOUTS * Rpc.timeoutMax(first).toLong(TimeUnit.NANOSECONDS);
   }
 
-  /** Begins to add a group with these settings; null when it is there. */
+  /** Begins to add a group with these settings; null once the group is added. */
   void adding(@Nullable RaftProperties ofGroup) {
     added = ofGroup;
     startedNanos = Ticker.SYSTEM.nanos();

@@ -19,7 +19,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the directory of a replica holds while it does not run, in any group.
+ * The content of a stopped replica's directory, in any group.
  *
  * @param log the directory of its Raft log
  * @param members the address of each member, by name; empty if its log names none

@@ -23,8 +23,8 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 
 /**
- * The port of a node that has no group yet. It hears a group that counts the node as a member, for
- * such a group keeps calling.
+ * The port of a node that has no group yet. The port detects a group that counts the node as a
+ * member, for such a group keeps calling.
  */
 final class WaitingPort {
 
@@ -42,7 +42,8 @@ final class WaitingPort {
   /**
    * Listens.
    *
-   * @param onCall told the name of a caller, and addresses of its group; none if it has told none
+   * @param onCall called with the name of a caller, and addresses of its group; none if the caller
+   *     has named none
    * @param condition answers {@link PeerRequest.AskCondition}
    */
   WaitingPort(
@@ -118,7 +119,8 @@ final class WaitingPort {
         request instanceof PeerRequest.AskCondition ? condition.get() : starting());
   }
 
-  /* A member need not have the right to join. Without it, it prevents a founding and no more. */
+  /* A member need not have the right to join. Without that right, its call prevents a founding and
+   * no more. */
   private void called(String by, List<String> addresses, PeerIdentity sender) {
     onCall.accept(by, GroupCalls.isBelieved(sender) ? addresses : List.of());
   }

@@ -60,7 +60,7 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
       @Nullable String leader,
       @Nullable String incoming) {
 
-    /** Whether it is the first group. */
+    /** Whether this is the first group. */
     public boolean isFirst() {
       return name.equals(FIRST);
     }
@@ -70,7 +70,7 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
       return (int) voters.stream().filter(caughtUp::contains).count();
     }
 
-    /** Whether it has a leader, and a majority that has caught up. */
+    /** Whether the group has a leader, and a majority that has caught up. */
     public boolean hasQuorum() {
       return leader != null && healthy() > voters.size() / 2;
     }

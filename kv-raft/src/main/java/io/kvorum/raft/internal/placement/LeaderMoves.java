@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Backs off the steps that move leadership. A group takes no writes during such a step, so one that
- * fails in every round would stop them. The backoff ends with the leader. One thread at a time.
+ * Backs off the steps that move leadership. A group takes no writes during such a step, so a step
+ * that fails in every round would stop all writes. The backoff ends with the leader. One thread at
+ * a time.
  */
 public final class LeaderMoves {
 
@@ -32,7 +33,8 @@ public final class LeaderMoves {
   }
 
   /**
-   * Takes a step, unless it moves leadership and must wait. The removal of a leader moves it, too.
+   * Takes a step, unless it moves leadership and must wait. The removal of a leader moves
+   * leadership, too.
    *
    * @param group of the step
    * @param work takes the step; its exception is passed on

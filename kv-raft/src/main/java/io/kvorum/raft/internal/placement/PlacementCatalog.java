@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the operator has decided about placement, and where the further groups are.
+ * The operator's placement decisions, and where the further groups are.
  *
  * @param version 0 while none is stored
  */
@@ -21,7 +21,7 @@ public record PlacementCatalog(long version, PlacementProto content) {
 
   private static final Duration DEFAULT_REPAIR_DELAY = Duration.ofMinutes(5);
 
-  /** Reads a stored one. */
+  /** Reads a stored catalog. */
   public static PlacementCatalog decode(long version, byte[] content) {
     try {
       return new PlacementCatalog(version, PlacementProto.parseFrom(content));

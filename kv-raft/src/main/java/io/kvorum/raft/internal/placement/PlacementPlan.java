@@ -84,8 +84,8 @@ public final class PlacementPlan {
   }
 
   /**
-   * Whether a node may delete its copy of a group: the wanted number of others have all data. A
-   * node that is to get a new copy may drop its outdated one as soon as a quorum has.
+   * Whether a node may delete its copy of a group: the wanted number of other nodes have all data.
+   * A node that is to get a new copy may drop its outdated copy as soon as a quorum has all data.
    */
   public static boolean mayDiscard(Group group, String node, int replicas) {
     return !group.voters().contains(node)
@@ -134,8 +134,8 @@ public final class PlacementPlan {
     if (first.voters().size() > layout.replicas()) {
       shrink(first);
     } else if (lacksVoters(first)) {
-      // Its learner has the data already. With the lost voter gone first, a smaller majority adds
-      // it.
+      // The first group's learner has the data already. With the lost voter gone first, a smaller
+      // majority adds the learner.
       Optional<String> lost = first.voters().stream().filter(this::isLost).max(BY_NAME);
       successor(first)
           .ifPresent(
@@ -145,7 +145,8 @@ public final class PlacementPlan {
                       first,
                       lost.orElse(node)));
     } else {
-      // It needs no copy, so it does not wait for calm: the highest numbers may go next.
+      // The first group needs no copy, so this step does not wait for calm: the highest numbers may
+      // go next.
       improvement(first).ifPresent(node -> take(Step.Kind.ADD, first, node));
     }
   }
@@ -228,7 +229,7 @@ public final class PlacementPlan {
                 .thenComparing(byLoad(group)));
   }
 
-  /* A node that would be a better voter than one of those that the group has. */
+  /* A node that would be a better voter than one of the group's present voters. */
   private Optional<String> improvement(Group group) {
     if (group.healthy() < group.voters().size()) {
       return Optional.empty();
@@ -265,7 +266,7 @@ public final class PlacementPlan {
             .thenComparing(byLoad(group)));
   }
 
-  /* The others among these nodes that are in its zone. */
+  /* How many of these nodes, besides the given node, are in its zone. */
   private int neighbours(String node, Collection<String> nodes) {
     String zone = layout.node(node).zone();
     int count = 0;

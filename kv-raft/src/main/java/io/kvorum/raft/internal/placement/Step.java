@@ -10,15 +10,15 @@ public record Step(Kind kind, String group, String node) {
 
   /** What is done with the node. */
   public enum Kind {
-    /** It gets a copy unless it has one, and votes when it has caught up. */
+    /** The node gets a copy unless it has one, and votes when it has caught up. */
     ADD,
-    /** It is not to get the copy that it was getting. */
+    /** The node's copy in progress is cancelled. */
     CANCEL,
-    /** It does not vote any more. In the first group it stays a learner if it runs. */
+    /** The node does not vote any more. In the first group it stays a learner if it runs. */
     REMOVE,
-    /** It becomes the leader. */
+    /** The node becomes the leader. */
     LEAD,
-    /** It is lost and votes nowhere: the cluster stops counting it. */
+    /** The node is lost and votes nowhere: the cluster stops counting it. */
     FORGET
   }
 

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request with its address.
  *
- * @param history that of the sender's first group; null if it knows none
+ * @param history the history of the sender's first group; null if the sender knows none
  * @param group the id of the Raft group; null for the first group of the node
  */
 public record Addressed(@Nullable UUID history, @Nullable UUID group, PeerRequest request) {}

@@ -6,7 +6,7 @@ import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** It is not certain that this replica leads; another one may. The read tries again. */
+/** It is not certain that this replica leads; another replica may. The read tries again. */
 public final class NotConfirmedException extends KvException {
 
   private static final long serialVersionUID = 1L;
@@ -15,7 +15,7 @@ public final class NotConfirmedException extends KvException {
     super(message);
   }
 
-  /** What to say of an attempt that ended so. */
+  /** Describes an attempt that ended with this error. */
   public static String why(@Nullable Throwable error) {
     Throwable cause = error == null ? null : CompletionCause.of(error);
     if (cause == null || cause instanceof TimeoutException) {

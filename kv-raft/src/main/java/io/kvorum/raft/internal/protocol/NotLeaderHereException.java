@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.protocol;
 import io.kvorum.api.KvException;
 
 /**
- * The command was not proposed, because this replica does not lead. Only told to other replicas.
+ * The command was not proposed, because this replica does not lead. Only sent to other replicas.
  */
 public final class NotLeaderHereException extends KvException {
 

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** What a replica answers another one. */
+/** The answer of one replica to another. */
 public sealed interface PeerAnswer {
 
   /** The command was applied, with this reply of the state machine. */
@@ -29,15 +29,15 @@ public sealed interface PeerAnswer {
   /** A read may be served once this log index is applied. */
   record Index(long index) implements PeerAnswer {}
 
-  /** It was not done, or it is not known. */
+  /** The request was not carried out, or its outcome is unknown. */
   record Refused(StatusProto status) implements PeerAnswer {
 
-    /** With the usual exception of this kind. */
+    /** A refusal with the usual exception of this kind. */
     public Refused(Refusal refusal, String why) {
       this(Status.of(refusal, why));
     }
 
-    /** Because of this exception. */
+    /** A refusal because of this exception. */
     public static Refused of(Throwable error) {
       return new Refused(Status.of(error));
     }
@@ -52,7 +52,7 @@ public sealed interface PeerAnswer {
       return status.getMessage();
     }
 
-    /** A new exception with the type and the fields of the original one. */
+    /** A new exception with the type and the fields of the original exception. */
     public RuntimeException exception() {
       return Status.exception(status);
     }
@@ -66,17 +66,17 @@ public sealed interface PeerAnswer {
   /** Nothing was done: the node has another history than the asker. */
   record OtherHistory() implements PeerAnswer {}
 
-  /** It was done. */
+  /** The request was carried out. */
   record Done() implements PeerAnswer {}
 
   /**
-   * How the answering replica stands to its group.
+   * The answering replica's standing in its group.
    *
-   * @param term the highest it knows of
+   * @param term the highest term that the replica knows of
    * @param remembers whether its directory holds all that it has promised
    * @param outdatesAsker whether it has seen a later start of the asker
    * @param beganWithAsker whether the asker's directory started for the first time with its own
-   * @param isAfterRemoval whether its node has deleted what it once held of the group
+   * @param isAfterRemoval whether its node has deleted its earlier data of the group
    * @param epochMillis the clock of its host, in milliseconds since 1970
    */
   record Acquainted(
@@ -89,7 +89,7 @@ public sealed interface PeerAnswer {
       implements PeerAnswer {}
 
   /**
-   * What the answering replica's host and release are like.
+   * The clock and the feature level of the answering replica.
    *
    * @param epochMillis the clock, in milliseconds since 1970
    * @param level the highest feature level to which the replica lets its group rise, see {@code
@@ -108,7 +108,7 @@ public sealed interface PeerAnswer {
   record Members(UUID group, String self, int level, SortedMap<String, GroupMember> members)
       implements PeerAnswer {
 
-    /** {@code host:port} of each one that votes, by name. */
+    /** {@code host:port} of each voter, by name. */
     public SortedMap<String, String> addresses() {
       SortedMap<String, String> addresses = new TreeMap<>();
       members.forEach(
@@ -122,7 +122,7 @@ public sealed interface PeerAnswer {
   }
 
   /**
-   * The condition of the answering replica.
+   * The status of the answering replica.
    *
    * @param facts texts by name. The asker ignores names that it does not know, so a release may add
    *     some.
@@ -132,7 +132,7 @@ public sealed interface PeerAnswer {
     /** Why the replica has not caught up; absent when it has. */
     public static final String BEHIND = "behind";
 
-    /** Why its node has not caught up in a further group; told by the first group alone. */
+    /** Why its node has not caught up in a further group; reported by the first group alone. */
     public static final String GROUPS_BEHIND = "groups-behind";
 
     /** Why the replica should not lead; absent when it may. */
@@ -169,18 +169,18 @@ public sealed interface PeerAnswer {
    * No entry changes a key, or which keys the group holds, above one timestamp and up to another.
    * That stays true for ever.
    *
-   * @param lastCommitTs the log has come to it
+   * @param lastCommitTs the timestamp that the log has reached
    */
   record Closed(long lastCommitTs, long closedTs) implements PeerAnswer {
 
-    /** How far a reader has got that has read all commits up to a timestamp. */
+    /** The timestamp that a reader has reached once it has read all commits up to a timestamp. */
     public long extend(long readTs) {
       return readTs < lastCommitTs ? readTs : Math.max(readTs, closedTs);
     }
   }
 
   /**
-   * What each group says to its heartbeat, in the same order.
+   * The reply of each group to its heartbeat, in the same order.
    *
    * @param replies each as Ratis writes it; empty when there is none
    */
@@ -191,15 +191,15 @@ public sealed interface PeerAnswer {
   }
 
   /**
-   * A part of a large value is stored durably.
+   * A blob of a large value is stored durably.
    *
    * @param busy whether the replica has users to serve besides
    */
   record BlobStored(boolean busy) implements PeerAnswer {}
 
   /**
-   * The bytes of a part of a large value, as they were read: the asker compares them. None: the
-   * part is not here, or damaged.
+   * The bytes of a blob of a large value, as they were read: the asker verifies them. None: the
+   * blob is not here, or damaged.
    */
   record BlobIs(ByteString content) implements PeerAnswer {}
 

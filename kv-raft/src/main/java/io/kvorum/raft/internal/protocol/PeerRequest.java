@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 import java.util.SortedSet;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** What one replica asks another one. */
+/** A request of one replica to another. */
 public sealed interface PeerRequest {
 
   /**
@@ -37,11 +37,11 @@ public sealed interface PeerRequest {
    * Up to where must a read that begins now have applied the log? Answered with {@link
    * PeerAnswer.Index} or {@link PeerAnswer.Refused}.
    *
-   * @param asker who asks, so that it is told at once what is committed
+   * @param asker the asking replica, which is sent the commit index at once
    * @param timeoutMillis how long the asker will wait
    * @param byLease whether the leader's lease is enough of a confirmation
    * @param term what the asker would answer to a {@link TermProbe}, which it may spare; version 0.1
-   *     refuses a question with it as {@link Refusal#INVALID}
+   *     refuses a question with a term as {@link Refusal#INVALID}
    */
   record ReadIndex(String asker, long timeoutMillis, boolean byLease, OptionalLong term)
       implements PeerRequest {
@@ -65,10 +65,10 @@ public sealed interface PeerRequest {
    * PeerAnswer.Acquainted}, by version 0.1 with {@link Refusal#INVALID}.
    *
    * @param start as {@code io.kvorum.raft.internal.member.Incarnation} writes it
-   * @param remembers whether the asker takes its directory for all that it has promised
+   * @param remembers whether the asker believes that its directory holds all its promises
    * @param members names of the members of the asker's group
    * @param address where the asker is reached
-   * @param earlier starts of the asker's directory before this one; releases before 0.4 tell none
+   * @param earlier starts of the asker's directory before this start; releases before 0.4 send none
    */
   record Greeting(
       String asker,
@@ -129,7 +129,7 @@ public sealed interface PeerRequest {
 
   /**
    * What is the checksum of this part of the log that you have applied? Answered with {@link
-   * PeerAnswer.Digest}, or a refusal by one that does not know it.
+   * PeerAnswer.Digest}, or a refusal by a replica that does not know it.
    *
    * @param window which part, see {@code io.kvorum.fsm.LogDigests}
    */
@@ -179,7 +179,7 @@ public sealed interface PeerRequest {
       this(step, number, key, 0);
     }
 
-    /** What is said. */
+    /** The kind of message. */
     public enum Step {
       /** You lead: answer when it is my turn. */
       TAKE(0),
@@ -199,28 +199,29 @@ public sealed interface PeerRequest {
   }
 
   /**
-   * Store a part of a large value. Answered with {@link PeerAnswer.BlobStored} or {@link
+   * Store a blob of a large value. Answered with {@link PeerAnswer.BlobStored} or {@link
    * PeerAnswer.Refused}.
    */
   record StoreBlob(Blob blob, ByteString content) implements PeerRequest {}
 
   /**
-   * Give me a part of a large value. Answered with {@link PeerAnswer.BlobIs}, or {@link
+   * Give me a blob of a large value. Answered with {@link PeerAnswer.BlobIs}, or {@link
    * PeerAnswer.Refused} if that cannot be told now.
    */
   record FetchBlob(Blob blob) implements PeerRequest {}
 
   /**
-   * Do you hold every part of a large value that your store refers to, when you have applied this
+   * Do you hold every blob of a large value that your store refers to, when you have applied this
    * entry of the log? Answered with {@link PeerAnswer.Done} or {@link PeerAnswer.Refused}.
    *
-   * @param upload asks for the parts of this one only; 0: for all
+   * @param upload asks for the blobs of this upload only; 0: for all
    */
   record HoldsBlobs(long index, long upload) implements PeerRequest {}
 
   /**
    * Heartbeats of Raft for several groups of your node, one for each. Answered with {@link
-   * PeerAnswer.Heartbeats}, or a refusal by one that does not know them. It is for no group.
+   * PeerAnswer.Heartbeats}, or a refusal by a node that does not know them. The request is for no
+   * group.
    *
    * @param beats each a request to append nothing, as Ratis writes it
    */

@@ -103,7 +103,7 @@ public final class Protos {
   /**
    * The value of an entry.
    *
-   * @throws LargeValueException if it is a large one
+   * @throws LargeValueException if the value is large
    */
   public static byte[] value(EntryProto entry) {
     if (isLarge(entry)) {

@@ -6,7 +6,9 @@ package io.kvorum.raft.internal.protocol;
  * retry.
  */
 public enum Refusal {
-  /** Nothing was done: another replica leads, or this one is not ready to. Ask again later. */
+  /**
+   * Nothing was done: another replica leads, or this replica is not ready to lead. Ask again later.
+   */
   NOT_LEADER,
   /** Nothing was done: too much is in flight. */
   OVERLOADED,

@@ -73,7 +73,7 @@ public final class Status {
 
   private Status() {}
 
-  /** The status of a failure. One that is none of Kvorum's arrives as a plain KvException. */
+  /** The status of a failure. An exception that is not Kvorum's arrives as a plain KvException. */
   public static StatusProto of(Throwable error) {
     return of(CompletionCause.of(error), MOST_CAUSES);
   }
@@ -138,7 +138,7 @@ public final class Status {
         .build();
   }
 
-  /** Of a failure that nobody has foreseen nothing can be promised. */
+  /** Nothing can be promised about an unexpected failure. */
   static Refusal refusal(StatusProto status) {
     return switch (status.getType()) {
       case NOT_LEADER, NOT_CONFIRMED -> Refusal.NOT_LEADER;
@@ -202,8 +202,8 @@ public final class Status {
   }
 
   /**
-   * Whether something is wrong with the replica that was asked, so that another one may answer: it
-   * is behind, starts, stops, has failed, or has met what nobody expected.
+   * Whether something is wrong with the replica that was asked, so that another replica may answer:
+   * the replica is behind, starts, stops, has failed, or has met an unexpected error.
    */
   public static boolean isOfReplica(StatusProto status) {
     return switch (status.getType()) {

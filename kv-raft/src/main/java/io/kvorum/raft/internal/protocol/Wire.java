@@ -134,7 +134,7 @@ public final class Wire {
   /**
    * Decodes a request.
    *
-   * @throws IOException if the bytes are none, or one of an unknown kind
+   * @throws IOException if the bytes are no request, or a request of an unknown kind
    */
   public static Addressed decodeRequest(ByteString message) throws IOException {
     RequestProto proto = parse(RequestProto.parser(), message);
@@ -306,7 +306,7 @@ public final class Wire {
   /**
    * Decodes an answer.
    *
-   * @throws IOException if the bytes are none, or one of an unknown kind
+   * @throws IOException if the bytes are no answer, or an answer of an unknown kind
    */
   public static PeerAnswer decodeAnswer(ByteString message) throws IOException {
     AnswerProto proto = parse(AnswerProto.parser(), message);

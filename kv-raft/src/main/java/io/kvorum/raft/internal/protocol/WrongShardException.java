@@ -6,8 +6,8 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 
 /**
- * A group was asked for keys that it does not hold, or is about to hand over; nothing was done. It
- * is the cause of what the caller gets.
+ * A group was asked for keys that it does not hold, or is about to hand over; nothing was done.
+ * This exception is the cause of the exception that the caller gets.
  */
 public final class WrongShardException extends KvException {
 

@@ -10,8 +10,9 @@
  * </pre>
  *
  * <p>Releases 0.1 and 0.2 speak version 1, see {@code io.kvorum.raft.internal.legacy}. They refuse
- * a message of version 2 in version 1, and do nothing. The sender then repeats it in version 1, and
- * stays with that version until the connection ends. A node answers in the version of the request.
+ * a message of version 2 in version 1, and do nothing. The sender then repeats the message in
+ * version 1, and stays with that version until the connection ends. A node answers in the version
+ * of the request.
  *
  * <p>Commands and replies are those of {@link io.kvorum.fsm.wire}. They and the content of blobs
  * travel as opaque bytes.

@@ -12,11 +12,11 @@ import java.util.TreeMap;
  * The voters that could not be reached when they were last asked.
  *
  * @param reasons why, by their ids
- * @param leavesNoMajority whether nobody can lead without them
+ * @param leavesNoMajority whether no leader can be elected without them
  */
 public record Absence(SortedMap<String, String> reasons, boolean leavesNoMajority) {
 
-  /** Of the replicas that cannot be reached, each with the reason, those that vote. */
+  /** Selects the voters from the unreachable replicas, each with its reason. */
   public static Absence of(Voters voters, Map<String, String> unreachable) {
     Set<String> present = new HashSet<>(voters.current());
     present.addAll(voters.previous());
@@ -27,8 +27,8 @@ public record Absence(SortedMap<String, String> reasons, boolean leavesNoMajorit
   }
 
   /**
-   * How the message of a call begins that waited in vain: with this absence if it is the cause,
-   * else with another one.
+   * The first part of the error message of a call that timed out: this absence if it is the cause,
+   * or else the given cause.
    */
   public String orElse(String cause) {
     if (leavesNoMajority) {
@@ -37,7 +37,7 @@ public record Absence(SortedMap<String, String> reasons, boolean leavesNoMajorit
     return reasons.isEmpty() ? cause : cause + "; " + this;
   }
 
-  /** A sentence for people; empty if nobody is absent. */
+  /** A sentence for people; empty if no voter is absent. */
   @Override
   public String toString() {
     if (reasons.isEmpty()) {

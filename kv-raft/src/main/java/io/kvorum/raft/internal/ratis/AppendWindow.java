@@ -6,16 +6,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Bounds the appends that a follower has not answered, and so holds on its heap. Two keep a short
- * line busy, as what comes together travels together. A long line gets more, if they are small.
- * Thread-safe.
+ * Bounds the appends that a follower has not answered, and so holds on its heap. Two appends keep a
+ * low-latency link busy, as entries that arrive together travel together. A high-latency link gets
+ * more appends, if they are small. Thread-safe.
  */
 public final class AppendWindow {
 
-  /** So many may be under way whatever their size. */
+  /** This many appends may be in flight regardless of their size. */
   public static final int OF_ANY_SIZE = 2;
 
-  /** A further append is sent while those under way have less. */
+  /** A further append is sent while the appends in flight have fewer bytes. */
   private static final long SMALL_BYTES = 1024 * 1024;
 
   private record Sent(long lastIndex, long bytes, long nanos) {}
@@ -38,7 +38,9 @@ public final class AppendWindow {
     }
   }
 
-  /** No answer is awaited any more: the stream has broken, or the follower has refused one. */
+  /**
+   * No answer is awaited any more: the stream has broken, or the follower has refused an append.
+   */
   synchronized void clear() {
     unanswered.clear();
     bytes = 0;

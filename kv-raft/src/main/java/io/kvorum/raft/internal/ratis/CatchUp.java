@@ -20,21 +20,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How one follower comes back that the leader's log does not reach any more: it is sent the newest
- * checkpoint, and then the log behind it. Both stay until it keeps up.
+ * Brings back one follower that is behind the start of the leader's log: the follower is sent the
+ * newest checkpoint, and then the log after it. Both are held until the follower keeps up.
  *
- * <p>Of one thread, the appender's; any may ask for the trouble and the checkpoint.
+ * <p>Confined to the appender's thread; any thread may ask for the error and the checkpoint.
  */
 final class CatchUp implements AutoCloseable {
 
   /*
-   * Implementation notes. The log is held in rounds. A round lasts until the follower has what the
-   * log held at its beginning. What is written meanwhile is the next one's; so when a round was
-   * short, the follower is only that far behind, and the log's usual tail is enough for it.
+   * Implementation notes. The log is held in rounds. A round lasts until the follower has the
+   * entries that the log held when the round began. Later entries belong to the next round; so when
+   * a round was short, the follower is only that far behind, and the log's usual tail is enough for
+   * it.
    *
    * Ratis makes a newcomer a voter when it is less than 1,000 entries behind and was offered a
-   * checkpoint. That is told when the first round is over: the others may need its vote from then
-   * on, and it gives none before it has what was committed when it asked to be taken in.
+   * checkpoint. Ratis is told of the offer when the first round is over: the others may need the
+   * newcomer's vote from then on, and the newcomer gives none before it has the entries that were
+   * committed when it asked to join.
    */
 
   private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
@@ -68,7 +70,10 @@ final class CatchUp implements AutoCloseable {
     beginRound();
   }
 
-  /** The last entry of the checkpoint that it was or is being sent; null when nothing is held. */
+  /**
+   * The last entry of the checkpoint that the follower was or is being sent; null when nothing is
+   * held.
+   */
   @Nullable TermIndex checkpoint() {
     HeldCheckpoint known = held;
     return known == null ? null : known.snapshot().getTermIndex();
@@ -162,12 +167,12 @@ final class CatchUp implements AutoCloseable {
     failedNanos = Ticker.SYSTEM.nanos();
   }
 
-  /** Sends it the newest checkpoint, unless that is under way or has just failed. */
+  /** Sends the follower the newest checkpoint, unless that is under way or has just failed. */
   void sendCheckpoint() {
     if (copy != null || (failed && millisSince(failedNanos) < PAUSE_MILLIS)) {
       return;
     }
-    close(); // what was held does not reach it any more
+    close(); // the held log no longer reaches the follower
     HeldCheckpoint newest = machine.holdCheckpoint(follower.getName());
     if (newest == null) {
       return;
@@ -196,7 +201,7 @@ final class CatchUp implements AutoCloseable {
     return TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin);
   }
 
-  /** Breaks off what is under way, and holds nothing any more. */
+  /** Cancels a copy in progress, and releases all holds. */
   @Override
   public void close() {
     if (copy != null) {

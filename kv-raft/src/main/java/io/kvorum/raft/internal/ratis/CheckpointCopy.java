@@ -13,9 +13,9 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /**
- * Sends a checkpoint to a follower, one part after the other, each when the last one was answered.
- * So one part is in memory, however long the checkpoint is. It takes a connection of its own, and
- * no thread, so that neither entries nor heartbeats wait behind it.
+ * Sends a checkpoint to a follower, one part after the other, each when the previous part was
+ * answered. So one part is in memory, however long the checkpoint is. The copy takes a connection
+ * of its own, and no thread, so that neither entries nor heartbeats wait behind it.
  */
 final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>, AutoCloseable {
 
@@ -29,7 +29,7 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
    * Begins to send.
    *
    * @param channel to the follower; closed with this
-   * @param parts of the checkpoint; each is made when it is asked for
+   * @param parts of the checkpoint; each part is made on demand
    */
   CheckpointCopy(ManagedChannel channel, Iterator<InstallSnapshotRequestProto> parts) {
     this.channel = channel;
@@ -65,7 +65,7 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
   public void onNext(InstallSnapshotReplyProto answer) {
     if (answer.getResult() == InstallSnapshotResult.SUCCESS && parts.hasNext()) {
       sendNext();
-    } else { // it has everything, or takes no more
+    } else { // the follower has everything, or takes no more
       stream.onCompleted();
       end.complete(answer);
     }
@@ -81,7 +81,7 @@ final class CheckpointCopy implements StreamObserver<InstallSnapshotReplyProto>,
     end.completeExceptionally(new IllegalStateException("the follower has ended the stream"));
   }
 
-  /** Breaks off what has not ended. */
+  /** Cancels the copy, unless it has ended. */
   @Override
   public void close() {
     boolean hasEnded = end.isDone() && !end.isCompletedExceptionally();

@@ -4,14 +4,15 @@ package io.kvorum.raft.internal.ratis;
 import java.util.concurrent.TimeUnit;
 
 /*
- * Implementation notes. The next entry carries the commit index for nothing, so a notice is wasted
- * in a stream of writes. Waiting for that entry is wasted when it is written only after the follower
- * has heard, as the release of a lock that was just handed over. Both look alike while notices go
- * at once. So a notice waits, and the more often that was in vain, the more of the following ones
- * go at once. That number grows when more than one wait in five is in vain.
+ * Implementation notes. The next entry carries the commit index for free, so a notice is wasted in
+ * a stream of writes. Waiting for that entry is wasted when the entry is written only after the
+ * follower has heard of the commit, as the release of a lock that was just handed over. Both look
+ * alike while notices go at once. So a notice waits, and the more often that was in vain, the more
+ * of the following notices go at once. That number grows when more than one wait in five is in
+ * vain.
  *
- * The appender sleeps only briefly after it has sent entries. In a stream the next entry wakes it
- * before that sleep ends, so no commit has to wake it.
+ * The appender sleeps only briefly after it has sent entries. In a stream the next entry wakes the
+ * appender before that sleep ends, so no commit has to wake the appender.
  */
 
 /**
@@ -23,7 +24,7 @@ final class CommitNotice {
   /** How long a notice waits for an entry that would carry it, where commits are quick. */
   static final long LINGER_MILLIS = 5;
 
-  /** The same on a slow disk, where the next write of a stream is as slow to come. */
+  /** The waiting time on a slow disk, where the next write of a stream is as slow to come. */
   static final long LONGEST_LINGER_MILLIS = 50;
 
   /** How many notices in a row go without waiting at most. */
@@ -31,7 +32,7 @@ final class CommitNotice {
 
   private static final int WEIGHT_OF_MISS = 4;
 
-  /** What the appender's thread is to do. */
+  /** The next action of the appender's thread. */
   enum Step {
     NOTHING,
     /** Ask {@link #sleepMillis} again. */
@@ -55,7 +56,7 @@ final class CommitNotice {
     if (commitIndex <= told) {
       return Step.NOTHING;
     } else if (due > told) {
-      return Step.SEND; // again: Ratis drops the wish for a heartbeat while it sends one
+      return Step.SEND; // again: Ratis drops the wish for a heartbeat while it sends a heartbeat
     } else if (atOnce > 0) {
       atOnce--;
       due = commitIndex;

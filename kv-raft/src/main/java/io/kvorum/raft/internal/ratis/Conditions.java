@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Adds to the leader's view of the members what only each of them knows of itself. */
+/** Adds to the leader's view of the members the status that only each member itself knows. */
 public final class Conditions {
 
   private static final long ANSWER_MILLIS = 2_000;
@@ -23,7 +23,8 @@ public final class Conditions {
   private Conditions() {}
 
   /**
-   * The members, with the reason why a voter is not ready as its trouble. The future never fails.
+   * The members, with the reason why a voter is not ready in its {@code trouble} field. The future
+   * never fails.
    *
    * @param ask asks a member for its condition
    */
@@ -48,8 +49,8 @@ public final class Conditions {
   }
 
   /**
-   * These facts in the condition of a replica, or why it does not tell. Empty for a release that
-   * tells no condition. The future is bounded, and never fails.
+   * These facts in the condition of a replica, or the reason why the replica does not answer. Empty
+   * for a release that reports no condition. The future is bounded, and never fails.
    */
   public static CompletableFuture<Optional<String>> trouble(
       CompletableFuture<PeerAnswer> asked, String... facts) {

@@ -7,15 +7,15 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftClientReply;
 
 /**
- * A call of Ratis that may make it start a thread of a pool. Such a thread inherits from the one
- * that calls, and if that is a thread of the user, it keeps the process alive for a minute after
- * its end. So a daemon calls.
+ * A call of Ratis that may make Ratis start a thread of a pool. Such a thread inherits the daemon
+ * flag of the calling thread. Started from a user's thread, it would keep the process alive for a
+ * minute after the program's end. So a daemon thread makes the call.
  */
 final class DaemonCall {
 
   private DaemonCall() {}
 
-  /** What the call answers; its exceptions are those of the future. */
+  /** The result of the call; an exception of the call fails the future. */
   static CompletableFuture<RaftClientReply> of(Callable<CompletableFuture<RaftClientReply>> call) {
     CompletableFuture<CompletableFuture<RaftClientReply>> begun = new CompletableFuture<>();
     Threads.start(

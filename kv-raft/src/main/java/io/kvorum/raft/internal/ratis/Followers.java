@@ -14,30 +14,30 @@ import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the replicas have come to which this one sends a group's log, while it leads that group.
- * New members are among them before they vote. Any thread.
+ * The progress of the replicas to which this replica sends a group's log, while it leads that
+ * group. New members are among them before they vote. Any thread.
  */
 public final class Followers {
 
-  /** One of them, as the thread knows it that sends it the log. */
+  /** One follower, as its appender thread knows it. */
   interface Follower {
 
-    /** The last entry of the log that it is known to have. */
+    /** The last entry of the log that the follower is known to have. */
     long matchIndex();
 
-    /** For how long it has not answered. */
+    /** For how long the follower has not answered. */
     long silentMillis();
 
-    /** Why it does not keep up; null while it does. */
+    /** Why the follower does not keep up; null while it does. */
     @Nullable String trouble();
 
-    /** What to send it now, as it is to hear nothing else; null when that is not so. */
+    /** The heartbeat to send now, if the follower is to get no other message; otherwise null. */
     @Nullable AppendEntriesRequestProto heartbeat();
 
     /**
-     * It has answered such a heartbeat.
+     * The follower has answered such a heartbeat.
      *
-     * @param sent when that was sent
+     * @param sent when the heartbeat was sent
      */
     void answered(AppendEntriesReplyProto reply, Timestamp sent);
   }
@@ -46,7 +46,7 @@ public final class Followers {
 
   private final Map<Key, Follower> followers = new ConcurrentHashMap<>();
 
-  /* Learners that must not vote yet, whatever their logs hold, each with the reason. */
+  /* Learners that must not vote yet, regardless of their logs, each with the reason. */
   private final Map<Key, String> heldBack = new ConcurrentHashMap<>();
 
   void holdBack(UUID group, String id) {
@@ -74,7 +74,7 @@ public final class Followers {
     boolean unused = followers.remove(new Key(group, id), follower);
   }
 
-  /** All of them, by the names of their replicas. */
+  /** All followers, by the names of their replicas. */
   Map<String, List<Follower>> byReplica() {
     Map<String, List<Follower>> byReplica = new HashMap<>();
     followers.forEach(

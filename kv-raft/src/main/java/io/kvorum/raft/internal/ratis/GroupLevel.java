@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The {@link FeatureLevel} of the group: has the log raise it as far as all members allow, and
- * tells who keeps it down. Any thread; blocks only where it says so.
+ * The {@link FeatureLevel} of the group: has the log raise the level as far as all members allow,
+ * and reports the members that hold it back. Any thread; blocks only where it says so.
  *
  * <p>Invariants: (1) a group rises by itself only to a level that each member {@link #allowed
  * allows}. Leaders of 0.2 and 0.3 obey that too: they take the answer for the member's release. (2)
@@ -37,17 +37,20 @@ public final class GroupLevel {
 
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(20); // only a leader lacks
-  private static final long FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50); // asks nobody
+  private static final long FOLLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50); // sends no request
   private static final long ANSWER_MILLIS = 1_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** What the log has raised the level to. */
+  /** The level that the log has set. */
   public interface Stored {
 
-    /** As far as this node knows; does not wait. */
+    /** The level as far as this node knows; does not wait. */
     int known();
 
-    /** The same, but a node without a replica of the group asks one, and waits for it. */
+    /**
+     * Like {@link #known}, but a node without a replica of the group asks a member, and waits for
+     * the answer.
+     */
     default int asked(Deadline deadline) {
       return known();
     }
@@ -56,16 +59,16 @@ public final class GroupLevel {
   /** The bound that a node sets to the level of one of its groups. */
   public sealed interface Limit {
 
-    /** Of a node that holds no level. */
+    /** The limit of a node that holds no level. */
     Limit NONE = new Hold(FeatureLevel.NEWEST);
 
     /** The highest level to which the group may rise by itself now. */
     int level();
 
-    /** Of the first group: the operator's setting. */
+    /** The limit of the first group: the operator's setting. */
     record Hold(int level) implements Limit {}
 
-    /** Of a further group: the level of the first one. */
+    /** The limit of a further group: the level of the first group. */
     record Follow(GroupLevel first) implements Limit {
       @Override
       public int level() {
@@ -74,7 +77,8 @@ public final class GroupLevel {
     }
   }
 
-  /* What a member allows, and what its release knows; both are 0 if it does not answer. */
+  /* The level that a member allows, and the level that its release knows; both are 0 if the member
+   * does not answer. */
   private record Offer(int allowed, int known) {
 
     static final Offer SILENT = new Offer(0, 0);
@@ -103,10 +107,10 @@ public final class GroupLevel {
 
   /**
    * @param self the name of this replica
-   * @param others the members without this one, by name, learners included
-   * @param ask asks one of them
+   * @param others the members without this replica, by name, learners included
+   * @param ask asks one of these members
    * @param leads whether this replica is the leader
-   * @param raise has the log raise it; ends when that is done or has failed
+   * @param raise has the log raise the level; ends when that is done or has failed
    */
   public GroupLevel(
       String self,
@@ -127,7 +131,7 @@ public final class GroupLevel {
     this.scheduler = scheduler;
   }
 
-  /** Of a group on other nodes, which raise it. */
+  /** The level of a group on other nodes; these nodes raise the level. */
   public static GroupLevel remote(Stored stored, Scheduler scheduler) {
     return new GroupLevel(
         "",
@@ -150,12 +154,12 @@ public final class GroupLevel {
     return has(FeatureLevel.NEWEST) ? "" : describe(below(FeatureLevel.NEWEST));
   }
 
-  /** Begins; once. It ends with the timer. */
+  /** Starts the polling; call once. Polling ends with the timer. */
   public void start() {
     scheduler.later(0, this::look);
   }
 
-  /** Whether the group's log may hold what came with this level. */
+  /** Whether the group's log may hold the commands of this level. */
   public boolean has(int level) {
     if (reached < level) {
       reached = stored.known();
@@ -163,14 +167,14 @@ public final class GroupLevel {
     return reached >= level;
   }
 
-  /** The same for a thread that may wait, see {@link Stored#asked}. */
+  /** Like {@link #has(int)}, for a thread that may wait, see {@link Stored#asked}. */
   public boolean has(int level, Deadline deadline) {
     return has(level) || stored.asked(deadline) >= level;
   }
 
   /**
    * Completes when the group has the level. Fails at the deadline, with UpgradeIncompleteException
-   * if members are too old for it, or hold a lower one.
+   * if members are too old for it, or hold a lower level.
    */
   public CompletableFuture<Void> reach(int level, Deadline deadline) {
     CompletableFuture<Void> end = new CompletableFuture<>();
@@ -192,7 +196,7 @@ public final class GroupLevel {
   }
 
   /**
-   * Raises the level whatever the members hold, and waits until this replica has it.
+   * Raises the level regardless of the members' holds, and waits until this replica has it.
    *
    * @throws UpgradeIncompleteException if a member is too old for it, or is silent until the
    *     deadline; nothing was changed
@@ -225,7 +229,7 @@ public final class GroupLevel {
         null);
   }
 
-  /* A further group waits for the first one before it waits for its own members. */
+  /* A further group waits for the first group before it waits for its own members. */
   private SortedMap<String, Offer> below(int level) {
     if (limit instanceof Limit.Follow follow && !follow.first().has(level)) {
       return follow.first().below(level);
@@ -273,7 +277,7 @@ public final class GroupLevel {
         askAll()
             .thenCompose(this::raiseAsAllowed)
             .handle(
-                (nothing, e) -> { // whatever was in the way: it is tried again
+                (nothing, e) -> { // any failure is retried
                   scheduler.later(isAllowedByAll() ? SOON_NANOS : PERIOD_NANOS, this::look);
                   return null;
                 });

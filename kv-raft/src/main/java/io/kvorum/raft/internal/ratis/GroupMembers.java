@@ -23,7 +23,7 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * The members of one group as its log has them, each with the address at which it is reached: after
- * a host was replaced the log may still name the old one. Any thread.
+ * a host was replaced the log may still name the old address. Any thread.
  */
 public final class GroupMembers {
 
@@ -48,17 +48,20 @@ public final class GroupMembers {
     return division.getGroup().getGroupId().getUuid();
   }
 
-  /** The address of each member, by name; during a change of members those of the new ones. */
+  /**
+   * The address of each member, by name; during a change of members the addresses of the new
+   * members.
+   */
   public SortedMap<String, String> addresses() {
     return addresses(division.getRaftConf().getCurrentPeers());
   }
 
-  /** The index of the log entry that names them; negative while only the settings do. */
+  /** The index of the log entry that names the members; negative while only the settings do. */
   public long index() {
     return division.getRaftConf().getLogEntryIndex();
   }
 
-  /** The same of those who vote: during a change of members also the ones that are to leave. */
+  /** The address of each voter, by name; during a change of members also of the leaving voters. */
   public SortedMap<String, String> voters() {
     SortedMap<String, String> voters = addresses(division.getRaftConf().getPreviousPeers());
     voters.putAll(addresses());
@@ -77,7 +80,7 @@ public final class GroupMembers {
     return all;
   }
 
-  /** The same, during a change of members also of the ones that are to leave. */
+  /** Like {@link #all}, but during a change of members also with the leaving members. */
   public SortedMap<String, String> known() {
     SortedMap<String, String> known =
         addresses(division.getRaftConf().getAllPeers(RaftPeerRole.LISTENER));
@@ -109,7 +112,7 @@ public final class GroupMembers {
     return addresses;
   }
 
-  /** The address of each replica, by name, that this one takes in as the leader. */
+  /** The address of each replica, by name, that this replica is adding as the leader. */
   SortedMap<String, String> newcomers() {
     return newcomers;
   }
@@ -118,7 +121,7 @@ public final class GroupMembers {
    * Has this replica, the leader, change the members. The future completes when the change is
    * committed, with a reply that tells whether it was; a member that is new has caught up then.
    *
-   * @param from what the members must still be
+   * @param from the expected current members
    */
   public CompletableFuture<RaftClientReply> change(
       SortedMap<String, String> from, SortedMap<String, String> to) {
@@ -126,8 +129,9 @@ public final class GroupMembers {
   }
 
   /**
-   * The same with a change of the learners. No member may change between voter and learner in one
-   * step: a leader of Ratis 3.3.0 that is elected meanwhile finds it twice, and cannot start.
+   * Changes the voters and the learners. No member may change between voter and learner in one
+   * step: a leader of Ratis 3.3.0 that is elected meanwhile finds the member twice, and cannot
+   * start.
    */
   public CompletableFuture<RaftClientReply> change(
       SortedMap<String, String> from,

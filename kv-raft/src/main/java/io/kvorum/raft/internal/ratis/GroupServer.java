@@ -101,7 +101,10 @@ public final class GroupServer implements AppendsInTurn.Log {
     return group.getUuid();
   }
 
-  /** The leader this replica knows of. One that cannot stand forgets a silent leader, too. */
+  /**
+   * The leader this replica knows of. A replica that cannot stand for election forgets a silent
+   * leader, too.
+   */
   public Optional<String> leader() {
     boolean missesLeader =
         election.isTimerHeld()
@@ -186,7 +189,7 @@ public final class GroupServer implements AppendsInTurn.Log {
     return election.appendsUnderWay();
   }
 
-  /** Those who vote now. */
+  /** The current voters. */
   public Voters voters() {
     RaftConfiguration now = division.getRaftConf();
     KnownVoters known = knownVoters;
@@ -213,7 +216,7 @@ public final class GroupServer implements AppendsInTurn.Log {
     return division.properties().maxRpcTimeoutMs();
   }
 
-  /** The voters that this replica, the leader, has not heard of for so long. */
+  /** The voters that this replica, the leader, has not heard from for the given time. */
   public Set<String> silentSince(long millis) {
     return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
         .filter(follower -> follower.getLastRpcElapsedTimeMs() > millis)
@@ -227,7 +230,7 @@ public final class GroupServer implements AppendsInTurn.Log {
     return lastIndex() - commitOf(peer);
   }
 
-  /* As far as this replica has heard; 0 if it has not. */
+  /* A peer's commit index, as far as this replica has heard; 0 if it has not. */
   private long commitOf(String peer) {
     for (CommitInfoProto info : division.getCommitInfos()) {
       if (info.getServer().getId().toStringUtf8().equals(peer)) {
@@ -238,14 +241,14 @@ public final class GroupServer implements AppendsInTurn.Log {
   }
 
   /**
-   * Replaces Raft's own connections to a peer. While a host is away gRPC waits the longer the
-   * longer it has been so, up to two minutes, and no request for a vote reaches it until then.
+   * Replaces Raft's own connections to a peer. While a host is away gRPC's backoff grows, up to two
+   * minutes, and no request for a vote reaches the host until the backoff ends.
    */
   public void redial(String peer) {
     ((GuardedServices) server.getServerRpc()).redial(RaftPeerId.valueOf(peer));
   }
 
-  /** Those who vote now, without this replica. */
+  /** The current voters, without this replica. */
   public Set<String> others() {
     return division.getRaftConf().getCurrentPeers().stream()
         .map(peer -> peer.getId().toString())
@@ -259,13 +262,13 @@ public final class GroupServer implements AppendsInTurn.Log {
     return questions.appendEntriesAsync(heartbeat);
   }
 
-  /** Whether it still runs. */
+  /** Whether the server still runs. */
   @Override
   public boolean isAlive() {
     return division.getInfo().isAlive();
   }
 
-  /** Whether it is closed, and nothing of it runs any more. */
+  /** Whether the server is closed, and nothing of it runs any more. */
   public boolean hasStopped() {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED;
   }
@@ -292,7 +295,9 @@ public final class GroupServer implements AppendsInTurn.Log {
     }
   }
 
-  /** Asks this replica, the leader, to hand leadership over, to anyone when the peer is null. */
+  /**
+   * Asks this replica, the leader, to hand leadership over, to any member when the peer is null.
+   */
   public CompletableFuture<RaftClientReply> transferLeadership(
       @Nullable String peer, long timeoutMillis) {
     TransferLeadershipRequest request =
@@ -317,7 +322,7 @@ public final class GroupServer implements AppendsInTurn.Log {
     }
     // Ratis does this for a follower that asks for its read index. The index it answers is not
     // confirmed as ours is, so only the side effect is of use. The group's server does it on this
-    // thread; the whole server would have another one do it, and wait.
+    // thread; the whole server would hand it to another thread, and wait.
     RaftClientRequest read =
         RaftClientRequest.newBuilder()
             .setClientId(client)

@@ -28,10 +28,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends the heartbeats of all quiet groups that this node leads in one message to each other node,
- * and takes those of others. Without it, each group sends its own to each of its followers.
+ * and receives the heartbeats of other nodes. Without this class, each group sends its own
+ * heartbeat to each of its followers.
  *
- * <p>The appender of a follower still sends one by itself when it has heard nothing for half an
- * election timeout. So a message that is lost, refused or late costs nothing but more messages.
+ * <p>The appender of a follower still sends a heartbeat by itself when it has heard nothing for
+ * half an election timeout. So a message that is lost, refused or late costs nothing but more
+ * messages.
  */
 public final class Heartbeats implements AutoCloseable {
 
@@ -60,13 +62,13 @@ public final class Heartbeats implements AutoCloseable {
   }
 
   /**
-   * Begins to send; once.
+   * Starts to send; call once.
    *
    * @param links ask another node
    */
   public void start(
       String node, BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
-    // Its own thread: a group whose log waits for the disk holds it up.
+    // A dedicated thread, because a group whose log waits for the disk blocks the sender.
     Threads.start("kvorum-" + node + "-heartbeats", () -> run(links));
   }
 
@@ -87,7 +89,8 @@ public final class Heartbeats implements AutoCloseable {
     }
   }
 
-  /* A group may lose its leadership, or close, while it is asked: the next round is without it. */
+  /* A group may lose its leadership, or close, while it is asked: the next round skips that group.
+   * */
   private static void sendIfPossible(
       List<Followers.Follower> all, Function<PeerRequest, CompletableFuture<PeerAnswer>> replica) {
     try {

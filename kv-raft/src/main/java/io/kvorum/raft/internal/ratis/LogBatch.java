@@ -43,7 +43,7 @@ final class LogBatch {
     return entries;
   }
 
-  /* A purge can also delete the file between the look at the index and the read. */
+  /* A purge can also delete the file between the check of the index and the read. */
   private static @Nullable LogEntryProto entry(RaftLog log, long index) throws RaftLogIOException {
     try {
       return log.get(index);

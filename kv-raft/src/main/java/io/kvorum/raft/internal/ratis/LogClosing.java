@@ -5,8 +5,8 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Shortens the closing of a group. Ratis waits for the writer of the log, which notices that only
- * after its next task, or after a second without one. An interrupt could break a write off.
+ * Shortens the closing of a group. Ratis waits for the writer of the log, which notices the close
+ * only after its next task, or after a second without a task. An interrupt could break a write off.
  */
 public final class LogClosing {
 
@@ -14,7 +14,10 @@ public final class LogClosing {
 
   private LogClosing() {}
 
-  /** To be called when a server is about to be closed. Ends when it is, or with the timer. */
+  /**
+   * To be called when a server is about to be closed. Ends when the server is closed, or with the
+   * timer.
+   */
   public static void hasten(GroupServer server, Scheduler scheduler) {
     scheduler.later(
         PERIOD_NANOS,

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * Has the leader change the members, whoever leads: asks again until that is done or the timeout
- * has passed. What was asked for twice is done once. The methods throw InvalidArgumentException if
+ * Has the current leader change the members, and retries until the change is done or the timeout
+ * has passed. A repeated request takes effect once. The methods throw InvalidArgumentException if
  * the leader refuses the change for good, and UnavailableException if it is not made in time.
  *
  * @param leader asks the replica that leads now; its future fails when none is known
@@ -35,7 +35,7 @@ public record MembersChange(
   private static final long TELLING_MILLIS = 500; // a shorter try knows only that it was short
   private static final long GRACE_MILLIS = 1_000; // the leader itself says why it is late
 
-  /** Takes a replica in; returns when it has caught up. */
+  /** Adds a replica; returns when it has caught up. */
   public void add(String id, String address, Duration timeout) {
     HostNames.check(address);
     // The leader cannot wait for that: a replica that joins needs its answer to go on.
@@ -51,7 +51,7 @@ public record MembersChange(
         timeout);
   }
 
-  /* A member that is away, or tells no condition, is not waited for. */
+  /* A member that is away, or reports no condition, is not waited for. */
   private CompletableFuture<PeerAnswer> hasCaughtUp(Newcomer member) {
     return CompletableFuture.completedFuture(member)
         .thenCompose(condition)
@@ -69,12 +69,12 @@ public record MembersChange(
             });
   }
 
-  /** Removes one; returns when it does not vote any more. */
+  /** Removes a member; returns when it does not vote any more. */
   public void remove(String id, Duration timeout) {
     run(millis -> leader.apply(new PeerRequest.RemoveMember(id, millis)), timeout);
   }
 
-  /** Takes one in, and then removes the old one. */
+  /** Adds a replica, and then removes the old member. */
   public void replace(String old, String id, String address, Duration timeout) {
     if (old.equals(id)) {
       throw new InvalidArgumentException(
@@ -87,7 +87,7 @@ public record MembersChange(
     remove(old, Duration.ofMillis(Math.max(1, deadline.remainingMillis())));
   }
 
-  /* The request is that of a caller that waits so many milliseconds. */
+  /* The request is that of a caller that waits the given number of milliseconds. */
   private void run(LongFunction<CompletableFuture<PeerAnswer>> request, Duration timeout) {
     Deadline deadline = Deadline.after(timeout);
     String why = "";

@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica that is to become a member. It is asked first who it is: Raft would wait a minute for
- * one that does not answer, and would overwrite the data of one that belongs to another group.
+ * A replica that is to become a member. Its identity is checked first: Raft would wait a minute for
+ * a replica that does not answer, and would overwrite the data of a replica that belongs to another
+ * group.
  *
  * @param id its name
  * @param address where it should be
@@ -28,8 +29,8 @@ public record Newcomer(String id, String address) {
   private static final long ANSWER_MILLIS = 2_000;
 
   /**
-   * Completes if it can join. Fails with InvalidArgumentException if it never can as it is, and
-   * with UnavailableException if it does not answer now.
+   * Completes if the newcomer can join. Fails with InvalidArgumentException if it never can as it
+   * is, and with UnavailableException if it does not answer now.
    *
    * @param links of this replica
    * @param group id of the Raft group

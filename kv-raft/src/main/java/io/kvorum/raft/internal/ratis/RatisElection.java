@@ -94,7 +94,7 @@ final class RatisElection {
 
   // ---- the timer -----------------------------------------------------------------------------
 
-  /** Keeps the follower from becoming a candidate, or lets it. */
+  /** Keeps the follower from becoming a candidate, or allows it again. */
   synchronized void holdTimer(boolean hold) {
     isHeld = hold;
     Object timer = follower.get();
@@ -147,7 +147,10 @@ final class RatisElection {
     }
   }
 
-  /** Returns the lock of the newest election. One that was ended may still be writing its term. */
+  /**
+   * Returns the lock of the newest election. An election that was ended may still be writing its
+   * term.
+   */
   Object noteCandidacy() {
     Object election = candidate.get();
     if (election != null) {

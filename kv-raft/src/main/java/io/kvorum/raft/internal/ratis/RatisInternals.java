@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Three things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
  * otherwise a replica works without them, and the log says so once. {@link RatisElection} has the
- * ones that a replica cannot do without.
+ * reflective calls that a replica cannot do without.
  */
 final class RatisInternals {
 
@@ -24,7 +24,7 @@ final class RatisInternals {
   private static final String SEGMENTS =
       "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache$";
 
-  /** What this process does without. */
+  /** The internals that this process does without. */
   static final Set<String> MISSED = ConcurrentHashMap.newKeySet();
 
   private RatisInternals() {}

@@ -92,7 +92,7 @@ public final class RatisVoter implements RaftVoter {
 
   @Override
   public long waitsMillisFor(String leader) {
-    // The timer first: only the leader that is known behind it can have set it.
+    // Read the timer first: only the leader that is known afterwards can have set it.
     long silentMillis = election.silentMillis();
     return division.getInfo().isFollower() && server.leader().filter(leader::equals).isPresent()
         ? Math.max(0, server.electionMinMillis() - 1 - silentMillis) // 1 was rounded away
@@ -104,7 +104,7 @@ public final class RatisVoter implements RaftVoter {
     election.holdTimer(hold);
   }
 
-  /* Ratis fsyncs the file and renames it, and then holds what it wrote in memory. */
+  /* Ratis fsyncs the file and renames it, and then holds the written values in memory. */
   @Override
   public void syncTermAndVote() throws IOException {
     Object unused = election.noteCandidacy(); // each request of a candidate comes by here
@@ -129,12 +129,12 @@ public final class RatisVoter implements RaftVoter {
     if (term <= durableTerm() && server.term() == durableTerm()) {
       return;
     }
-    // They must end before the log is cut. Not under the monitor, which they may wait for.
+    // The appenders must end before the log is cut. Not under the monitor, which they may wait for.
     CompletableFuture<?> appenders = election.exclusively(() -> becomeFollower(term));
     var unused = appenders.join();
   }
 
-  /* Returns the end of its appenders, if it has led. */
+  /* Returns the end of this replica's appenders, if the replica has led. */
   private CompletableFuture<?> becomeFollower(long term) throws IOException {
     checkAlive();
     CompletableFuture<?> appenders = CompletableFuture.completedFuture(null);

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The members of the group, and how each of them does. Any thread; never blocks. */
+/** The members of the group, and the status of each. Any thread; never blocks. */
 public final class Roster {
 
   private final GroupServer server;
@@ -32,8 +32,8 @@ public final class Roster {
   }
 
   /**
-   * What the leader sees, by name; what this replica sees when no leader answers within an election
-   * timeout. The future never fails.
+   * The leader's view of the members, by name, or this replica's view when no leader answers within
+   * an election timeout. The future never fails.
    */
   public CompletableFuture<SortedMap<String, GroupMember>> find() {
     String leader = server.leader().orElse(server.self());
@@ -48,7 +48,7 @@ public final class Roster {
         .handle((answer, e) -> answer instanceof PeerAnswer.Members told ? told.members() : seen());
   }
 
-  /** What this replica sees. */
+  /** This replica's view of the members. */
   public SortedMap<String, GroupMember> seen() {
     SortedMap<String, GroupMember> seen = new TreeMap<>();
     Map<String, String> unreachable = links.unreachable();
@@ -64,7 +64,7 @@ public final class Roster {
     return seen;
   }
 
-  /** Keeps a replica that is about to be taken in a learner, until it is released. */
+  /** Keeps a joining replica as a learner, until it is released. */
   public void holdBack(String learner) {
     followers.holdBack(server.group(), learner);
   }

@@ -4,8 +4,8 @@ package io.kvorum.raft.internal.ratis;
 import java.util.Set;
 
 /**
- * Who must agree: a majority of the current voters, and of the previous ones while the group
- * changes its members (joint consensus).
+ * The replicas that must agree: a majority of the current voters, and of the previous voters while
+ * the group changes its members (joint consensus).
  *
  * @param previous empty while the group does not change
  */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The Raft server under a node, seen through the few questions that submission and reads ask it,
- * and the clock they share; {@code AppendsInTurn} stands before it, on the side of other replicas.
+ * and the clock they share; {@code AppendsInTurn} stands between that server and the other
+ * replicas.
  */
 @NullMarked
 package io.kvorum.raft.internal.ratis;

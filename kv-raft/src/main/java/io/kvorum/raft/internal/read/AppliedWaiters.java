@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
- * How far this replica has applied the log, and those who wait for more. Futures complete on the
- * thread that applies, which must not be held up; they have no timeout of their own, and one that
- * its owner completes is forgotten.
+ * How far this replica has applied the log, and the callers that wait for more. Futures complete on
+ * the thread that applies, which must not be held up; they have no timeout of their own, and a
+ * future that its owner completes is forgotten.
  */
 public final class AppliedWaiters {
 
@@ -34,7 +34,7 @@ public final class AppliedWaiters {
     return Objects.requireNonNull(last.get());
   }
 
-  /** What can be read here. */
+  /** The log position up to which the store can be read. */
   public LogPosition applied() {
     return positions.value();
   }
@@ -54,16 +54,16 @@ public final class AppliedWaiters {
     return timestamps.await(commitTs);
   }
 
-  /** Everything up to here can be read now. What is lower than before is ignored. */
+  /** Everything up to here can be read now. A value that is lower than before is ignored. */
   public void advance(LogPosition position, long lastCommitTs) {
     last.accumulateAndGet(
         new Commit(lastCommitTs, position),
         (old, next) -> next.position().isAfter(old.position()) ? next : old);
-    timestamps.advance(lastCommitTs); // first: who waited for the position asks for it
+    timestamps.advance(lastCommitTs); // first: waiters for the position read it
     positions.advance(position);
   }
 
-  /** Fails those who wait and those who come, unless what they wait for is applied already. */
+  /** Fails all present and future waiters, unless their target is applied already. */
   public void stop(Supplier<KvException> reason) {
     positions.stop(reason);
     timestamps.stop(reason);

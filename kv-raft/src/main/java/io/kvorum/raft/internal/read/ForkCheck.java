@@ -12,7 +12,7 @@ import java.util.List;
  */
 public final class ForkCheck {
 
-  /** A lineage that is final for the timestamps up to one. */
+  /** A lineage that is final for the timestamps up to a bound. */
   private record Known(long upToTs, Lineage lineage) {}
 
   private final StoreReader store;

@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * How old this replica's state is at most: everything that was acknowledged anywhere before the
- * moment kept here is applied. Thread-safe.
+ * A bound on the staleness of this replica's state: every write that was acknowledged anywhere
+ * before the moment kept here is applied. Thread-safe.
  */
 final class Freshness {
 
@@ -31,7 +31,7 @@ final class Freshness {
     known = Math.max(known, beganNanos - start);
   }
 
-  /** Whether nothing older than that is missing. */
+  /** Whether no write older than the given age is missing. */
   synchronized boolean isWithin(Duration maxAge) {
     if (known < 0) {
       return false;

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Until when no other replica can have been elected, as this leader knows from the promises of the
- * others; see the package. Thread-safe.
+ * The time until which no other replica can be elected, as this leader knows from the promises of
+ * the others; see the package. Thread-safe.
  */
 final class LeaderLease {
 
@@ -17,7 +17,7 @@ final class LeaderLease {
   private final long blockNanos;
   private final LongSupplier nanoTime;
 
-  /* Replaced as a whole, under this; every read by lease looks at it, and takes no lock. */
+  /* Replaced as a whole, under this; every read by lease reads this field, and takes no lock. */
   private volatile State state;
 
   private record State(long term, long untilNanos, long blockedUntilNanos) {}
@@ -37,7 +37,7 @@ final class LeaderLease {
 
   /**
    * A round that began at that moment confirmed the term, and a majority promised to support no
-   * other leader for so long after.
+   * other leader for the given time afterwards.
    */
   synchronized void grant(long confirmedTerm, long beganNanos, long promisedMillis) {
     long until = beganNanos + (long) (TimeUnit.MILLISECONDS.toNanos(promisedMillis) * RELIED_ON);

@@ -16,13 +16,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The probes of one round. They are the dearest part of a read, so at first no more replicas are
- * asked than a majority needs, preferably those who answered the round before. When one of them
- * fails to answer, or they do not answer soon, all others are asked, too.
+ * The probes of one round. They are the most expensive part of a read, so at first no more replicas
+ * are asked than a majority needs, preferably the replicas that answered the round before. When one
+ * of them fails to answer, or they do not answer soon, all others are asked, too.
  */
 final class Probes extends OpenCalls.Call {
 
-  /** What soon is: some round trips on a good network, and little beside a call's deadline. */
+  /**
+   * The timeout of the first probes: some round trips on a good network, and little beside a call's
+   * deadline.
+   */
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Round round;
@@ -34,7 +37,7 @@ final class Probes extends OpenCalls.Call {
   private final AtomicBoolean restAsked = new AtomicBoolean();
 
   /**
-   * @param preferred who is asked first
+   * @param preferred the replicas that are asked first
    * @param roundNanos after which, once all are asked, the round fails
    */
   Probes(
@@ -54,7 +57,10 @@ final class Probes extends OpenCalls.Call {
     }
   }
 
-  /** Asks the first ones. It is among the {@code patient} rounds until it asks the others. */
+  /**
+   * Asks the first replicas. This round stays among the {@code patient} rounds until it asks the
+   * others.
+   */
   void begin(OpenCalls<Probes> patient) {
     first.forEach(this::ask);
     if (!round.verdict().isDone()) {

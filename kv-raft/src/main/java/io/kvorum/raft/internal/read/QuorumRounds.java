@@ -49,7 +49,7 @@ final class QuorumRounds {
   CompletableFuture<Long> confirm() {
     long term = server.term();
     if (server.isReadyLeader() && server.voters().isMajority(Set.of(server.self()))) {
-      return CompletableFuture.completedFuture(term); // nobody else could have been elected
+      return CompletableFuture.completedFuture(term); // no other replica could have been elected
     }
     return rounds.ask();
   }

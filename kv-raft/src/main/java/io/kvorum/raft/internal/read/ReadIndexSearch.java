@@ -18,13 +18,13 @@ final class ReadIndexSearch extends OpenCalls.Call {
 
   private static final Backoff BACKOFF = Backoff.ofMillis(5, 100);
 
-  /** Whom the read asks. Methods must not block. */
+  /** The source of the read index. Methods must not block. */
   interface Oracle {
 
-    /** Asks whoever leads; null if another replica does, and must not be asked. */
+    /** Asks the current leader; null if another replica leads, and must not be asked. */
     @Nullable CompletableFuture<Long> ask();
 
-    /** How the message begins when nobody gave an index in time. */
+    /** The first part of the error message when no leader gave an index in time. */
     String cause(String lastTrouble);
   }
 

@@ -41,8 +41,8 @@ public final class ReadIndexes {
   private volatile @Nullable Supplier<KvException> stopped;
 
   /**
-   * @param ownTerm what this replica would answer to a term probe of a leader; empty if it would
-   *     refuse
+   * @param ownTerm the term that this replica would answer to a term probe of a leader; empty if it
+   *     would refuse
    */
   public ReadIndexes(
       GroupServer server,
@@ -67,7 +67,7 @@ public final class ReadIndexes {
    * up; it fails with UnavailableException at the deadline.
    *
    * @param mayForward false: only if this replica leads; fails with {@link NotConfirmedException}
-   *     when another one does
+   *     when another replica leads
    * @param byLease whether the leader's lease is enough of a confirmation
    */
   public CompletableFuture<Long> find(Deadline deadline, boolean mayForward, boolean byLease) {
@@ -86,7 +86,7 @@ public final class ReadIndexes {
     return search.result();
   }
 
-  /** As {@link #find} for another replica, if this one leads. */
+  /** As {@link #find} for another replica, if this replica leads. */
   public CompletableFuture<Long> findFor(PeerRequest.ReadIndex question, Deadline deadline) {
     long term = server.term();
     if (stopped == null && server.isReadyLeader()) {
@@ -111,7 +111,7 @@ public final class ReadIndexes {
     lease.block();
   }
 
-  /** Refuses everything from now on, and fails what is under way. */
+  /** Refuses everything from now on, and fails the pending reads. */
   public void stop(Supplier<KvException> reason) {
     stopped = reason;
     open.all().forEach(search -> search.fail(reason.get()));

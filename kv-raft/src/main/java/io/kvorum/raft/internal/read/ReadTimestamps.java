@@ -14,10 +14,10 @@ import java.util.concurrent.Future;
 import java.util.function.Supplier;
 
 /**
- * Finds the timestamp at which this replica's own store is to be read, and waits until it can be.
- * No commit ever lands at or below such a timestamp afterwards. Thread-safe; never blocks. The
- * futures fail with UnavailableException at the deadline, and complete on threads that must not be
- * held up.
+ * Finds the timestamp at which this replica's own store is to be read, and waits until the store
+ * has reached that timestamp. No commit ever lands at or below such a timestamp afterwards.
+ * Thread-safe; never blocks. The futures fail with UnavailableException at the deadline, and
+ * complete on threads that must not be held up.
  */
 public final class ReadTimestamps implements TimestampSource {
 
@@ -29,7 +29,7 @@ public final class ReadTimestamps implements TimestampSource {
   private final Freshness freshness = new Freshness();
 
   /**
-   * @param closed what a read fails with once the timer is closed
+   * @param closed the exception with which a read fails once the timer is closed
    */
   public ReadTimestamps(
       ReadIndexes indexes,
@@ -63,8 +63,8 @@ public final class ReadTimestamps implements TimestampSource {
   }
 
   /**
-   * Completes once all that is committed now is applied. It is no read: stale reads do not go by
-   * it.
+   * Completes once all entries that are committed now are applied. The call is no read, and does
+   * not count for the freshness of stale reads.
    */
   public CompletableFuture<LogPosition> catchUp(Deadline deadline) {
     return catchUp(deadline, false);
@@ -86,7 +86,7 @@ public final class ReadTimestamps implements TimestampSource {
                 + applied.applied().index());
   }
 
-  /* The newest timestamp once it is at or above the one asked for. */
+  /* The newest timestamp once it is at or above the requested timestamp. */
   private CompletableFuture<Long> committed(long commitTs, Deadline deadline) {
     return within(
         deadline,

@@ -14,7 +14,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that only rises, and those who wait until it has reached a mark.
+ * A value that only rises, and the callers that wait until it has reached a mark.
  *
  * <p>Invariants: (1) a future completes normally only when its mark is reached, with a value that
  * is at or above it; (2) after {@link #stop} no future stays open; (3) a future that its owner
@@ -24,7 +24,7 @@ final class RisingLevel<V> {
 
   private final ToLongFunction<V> mark;
 
-  /* Written under this; read by all who find it high enough, without a lock. */
+  /* Written under this; read by all callers that find it high enough, without a lock. */
   private volatile V value;
 
   // guarded by this
@@ -58,7 +58,7 @@ final class RisingLevel<V> {
       }
       waiting.computeIfAbsent(least, i -> new HashSet<>()).add(future);
     }
-    // The returned stage has no other duty than to forget the future, so nobody needs it.
+    // The returned stage has no other duty than to forget the future, so no caller needs the stage.
     CompletableFuture<V> unused = future.whenComplete((v, e) -> forget(least, future));
     return future;
   }
@@ -79,7 +79,7 @@ final class RisingLevel<V> {
     reached.forEach(future -> future.complete(next));
   }
 
-  /** Fails those who wait and those who come, unless their mark is reached already. */
+  /** Fails all present and future waiters, unless their mark is reached already. */
   void stop(Supplier<KvException> reason) {
     List<CompletableFuture<V>> left = new ArrayList<>();
     synchronized (this) {

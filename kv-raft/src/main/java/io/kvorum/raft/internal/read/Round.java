@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One round of term probes, and what its majority promises. Invariants: (1) the verdict is the
+ * One round of term probes, and the promise of its majority. Invariants: (1) the verdict is the
  * round's term only if a majority of the voters, this replica included, answered with a term no
- * higher, and nobody with a higher one before; (2) the verdict is given once.
+ * higher, and no voter answered with a higher term before; (2) the verdict is given once.
  */
 final class Round {
 
@@ -38,8 +38,8 @@ final class Round {
   /**
    * A majority was in no later term when it answered.
    *
-   * @param promiseMillis for how long each of it supports nobody else
-   * @param majority who answered
+   * @param promiseMillis for how long each member of the majority supports no other leader
+   * @param majority the voters that answered
    */
   record Confirmation(long term, long promiseMillis, Set<String> majority) {}
 
@@ -47,7 +47,7 @@ final class Round {
     return verdict;
   }
 
-  /** Whom to ask; nobody when this replica is a majority on its own. */
+  /** The voters to ask; empty when this replica is a majority on its own. */
   Set<String> others() {
     if (verdict.isDone()) {
       return Set.of();
@@ -58,7 +58,7 @@ final class Round {
     return others;
   }
 
-  /** Whether the answers of these would be enough. */
+  /** Whether the answers of these peers would be enough. */
   boolean isEnough(Collection<String> peers) {
     Set<String> all = new HashSet<>(peers);
     all.add(self);
@@ -69,7 +69,7 @@ final class Round {
     if (peerTerm > term) {
       fail(peer + " is in term " + peerTerm + ", this replica led term " + term);
     } else {
-      // In a lower term it has voted in no later one either.
+      // A peer in a lower term has not voted in a later term either.
       synchronized (this) {
         agreeing.add(peer);
         promiseMillis = Math.min(promiseMillis, peerPromiseMillis);

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Questions to other replicas that all who wait for an answer share.
+ * Rounds of requests to other replicas. All callers that wait for an answer share a round.
  *
  * <p>Invariants: (1) at most one round runs, unless rounds may overlap; (2) an answer comes from a
  * round that began after it was asked for; (3) if every round ends, every question is answered.
@@ -28,7 +28,7 @@ public final class SharedRounds<T> {
   /**
    * One round after the other.
    *
-   * @param round begins one; its future must complete within a bound
+   * @param round begins a round; its future must complete within a bound
    */
   public SharedRounds(Scheduler scheduler, Supplier<CompletableFuture<T>> round) {
     this(scheduler, round, null);
@@ -41,7 +41,7 @@ public final class SharedRounds<T> {
     this.pacing = pacing;
   }
 
-  /** Rounds that overlap on a long line, see {@link Pacing}. */
+  /** Rounds that overlap on a high-latency link, see {@link Pacing}. */
   static <T> SharedRounds<T> overlapping(
       Scheduler scheduler, Supplier<CompletableFuture<T>> round) {
     return new SharedRounds<>(scheduler, round, new Pacing());
@@ -65,7 +65,7 @@ public final class SharedRounds<T> {
     return mine;
   }
 
-  /* The question whose round is to begin now. For one that is due later there is an alarm. */
+  /* The question whose round is to begin now. For a round that is due later there is an alarm. */
   private synchronized @Nullable CompletableFuture<T> takeDue() {
     CompletableFuture<T> due = next;
     long spacing =
@@ -114,7 +114,7 @@ public final class SharedRounds<T> {
   private void end(
       CompletableFuture<T> asked, long began, T value, @Nullable Throwable error, boolean atOnce) {
     long now = scheduler.ticker().nanos();
-    // The answer first: who gets it may ask again, and come into the next round.
+    // The answer first: its receiver may ask again, and come into the next round.
     if (error != null) {
       asked.completeExceptionally(error);
     } else {

@@ -19,7 +19,7 @@ public interface TimestampSource {
    */
   CompletableFuture<Long> find(ReadOptions options, Deadline deadline);
 
-  /** Waits for a linearizable timestamp: all that was committed before can be read then. */
+  /** Waits for a linearizable timestamp: all earlier commits can be read then. */
   default long awaitNewest(Deadline deadline) {
     return Waiting.until(
         deadline, find(ReadOptions.linearizable(), deadline), UnavailableException::new);
@@ -30,7 +30,7 @@ public interface TimestampSource {
     return find(options, deadline);
   }
 
-  /** The same for several ranges. The caller checks that the group holds them. */
+  /** The timestamp for a read of several ranges. The caller checks that the group holds them. */
   default CompletableFuture<Long> find(
       List<KeyRange> keys, ReadOptions options, Deadline deadline) {
     return find(options, deadline);

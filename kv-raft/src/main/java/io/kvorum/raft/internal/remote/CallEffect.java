@@ -14,7 +14,9 @@ import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What a call does to the group. It decides what the caller knows when no result comes. */
+/**
+ * The effect of a call on the group. The effect decides what the caller knows when no result comes.
+ */
 public enum CallEffect {
   /** The call changes nothing. */
   READS,

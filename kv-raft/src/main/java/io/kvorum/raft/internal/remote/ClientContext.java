@@ -12,11 +12,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the remote groups of one process share.
+ * The resources that the remote groups of one process share.
  *
  * @param id names the node or the client
  * @param links the connections to the nodes
- * @param nodes tells the address of each node that may have a group, by its name or its address
+ * @param nodes returns the address of each node that may have a group, by its name or its address
  * @param contact the address of a node that is asked for everything as long as it answers, because
  *     the others may be out of reach; null: the leader is asked
  * @param millis the clock that the logs go by, roughly

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes calls that change nothing to the members of a remote group. A member that is silent, behind
- * or broken is not the last word: another one is asked until the deadline. Thread-safe.
+ * or broken does not end the call: another member is asked until the deadline. Thread-safe.
  */
 final class Failover {
 
@@ -53,7 +53,7 @@ final class Failover {
   private final Set<Search> open = ConcurrentHashMap.newKeySet();
 
   /**
-   * Of one group.
+   * Creates the failover of one group.
    *
    * @param links ask a replica of the group
    * @param serving whether this process takes calls
@@ -90,12 +90,12 @@ final class Failover {
     return scheduler;
   }
 
-  /** The highest timestamp that a member has told. */
+  /** The highest timestamp that a member has reported. */
   long reached() {
     return reached.get();
   }
 
-  /** Notes a timestamp that a member has come to; returns it. */
+  /** Notes a timestamp that a member has reached, and returns the timestamp. */
   long reached(long ts) {
     long unused = reached.accumulateAndGet(ts, Math::max);
     return ts;
@@ -111,7 +111,7 @@ final class Failover {
         deadline);
   }
 
-  /** The same, waited for. */
+  /** Makes a read, and waits for its result. */
   ResultProto await(
       BiFunction<CallProto.Builder, ReadProto.Builder, CallProto.Builder> kind,
       ReadProto.Builder read,
@@ -121,9 +121,9 @@ final class Failover {
 
   /**
    * Makes a call. The future fails with UnavailableException if no member could answer before the
-   * deadline; the cause is what the last one has said.
+   * deadline; the cause is the error of the last member.
    *
-   * @param call for a member that has so many milliseconds to answer
+   * @param call builds the call for a member that has the given milliseconds to answer
    */
   CompletableFuture<Answered> ask(LongFunction<CallProto> call, Deadline deadline) {
     serving.check();
@@ -136,7 +136,7 @@ final class Failover {
   }
 
   /**
-   * Ends the calls under way, once this process takes none any more: their timers may never run.
+   * Ends the calls under way, once this process takes no more calls: their timers may never run.
    */
   void close() {
     open.forEach(search -> search.end.completeExceptionally(serving.refusal()));
@@ -204,7 +204,7 @@ final class Failover {
     private void ask(String member) {
       asked.add(member);
       long millis = share(deadline);
-      // With an eighth less, the member can say what holds it up while this still listens.
+      // With an eighth less, the member can say what holds it up while the caller still waits.
       CompletableFuture<PeerAnswer> answer =
           links.apply(member, new PeerRequest.Call(call.apply(Math.max(1, millis - millis / 8))));
       Future<?> timeout =

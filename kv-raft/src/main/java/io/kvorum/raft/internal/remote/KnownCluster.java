@@ -21,9 +21,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client knows of its cluster from the reports of nodes: the history and the clock. The
- * first history that a node tells is the client's for good, unless it has replaced a cluster that
- * the client has met without a history. Thread-safe.
+ * A client's view of its cluster, from the reports of nodes: the history and the clock. The first
+ * history that a node reports is the client's for good, unless that history has replaced a cluster
+ * that the client has met without a history. Thread-safe.
  */
 public final class KnownCluster {
 
@@ -34,10 +34,11 @@ public final class KnownCluster {
   private record Reading(long millis, long nanos, long roundTripNanos) {}
 
   /**
-   * What the client has seen of a cluster without a history.
+   * The client's record of a cluster without a history.
    *
    * @param ts the clock of the cluster at the first report
-   * @param committedTs above the first commit that a report has told; 0: none has
+   * @param committedTs above the first commit that a report has shown; 0 if no report has shown a
+   *     commit
    */
   private record Meeting(long ts, long committedTs) {
 
@@ -56,7 +57,7 @@ public final class KnownCluster {
   private volatile @Nullable Meeting met;
 
   /**
-   * Knows only what the client was told.
+   * Starts with only the client's settings.
    *
    * @param valueBytes the longest value that the client writes
    */
@@ -75,7 +76,7 @@ public final class KnownCluster {
   public synchronized void accept(Map<String, String> report, long askedNanos) {
     String cluster = report.getOrDefault("cluster", "");
     String told = report.getOrDefault("history", "none");
-    String longest = report.get("max_value_bytes"); // release 0.2 tells neither this nor its clock
+    String longest = report.get("max_value_bytes"); // release 0.2 sends neither this nor its clock
     UUID own = history;
     if (!cluster.equals(name)) {
       throw refusal("it is of cluster " + cluster + ", not of " + name);
@@ -83,7 +84,7 @@ public final class KnownCluster {
       throw refusal("it has another history than this client has used, or none yet");
     } else if (longest != null
         && valueBytes > Math.max(Integer.parseInt(longest), StoreOptions.DEFAULT_MAX_VALUE_BYTES)) {
-      // Its port would end the connection at such a value.
+      // The node's port would end the connection at such a value.
       throw refusal("its maxValueBytes is " + longest + ", that of this client " + valueBytes);
     }
     history = told.equals("none") ? null : UUID.fromString(told);
@@ -104,8 +105,8 @@ public final class KnownCluster {
   }
 
   /*
-   * Keeps the history of the cluster that the client has met. If that never had an id, a random one
-   * stands for it, so that the nodes of the new history refuse the client's calls.
+   * Keeps the history of the cluster that the client has met. If that cluster never had an id, a
+   * random id stands for it, so that the nodes of the new history refuse the client's calls.
    */
   private synchronized void choose(Meeting meeting, String told, Lineage lineage) {
     if (history != null) {
@@ -166,14 +167,14 @@ public final class KnownCluster {
             });
   }
 
-  /** Null until a node has told one. */
+  /** The history; null until a node has reported one. */
   public @Nullable UUID history() {
     return history;
   }
 
   /**
-   * The clock of the cluster in milliseconds since 1970, behind by the way of one answer. That of
-   * this host until a node has told it.
+   * The clock of the cluster in milliseconds since 1970, behind by the travel time of one answer.
+   * This host's clock until a node has reported its clock.
    */
   public long millis() {
     Reading last = clock;

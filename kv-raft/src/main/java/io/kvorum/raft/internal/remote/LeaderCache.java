@@ -27,10 +27,13 @@ import org.jspecify.annotations.Nullable;
 /** Knows which nodes have a group, and which of them leads. Thread-safe; never blocks. */
 public final class LeaderCache {
 
-  /** The trouble of a node that has not answered in time. */
+  /** The error text for a node that has not answered in time. */
   public static final String NO_ANSWER = "no answer";
 
-  /** How every release words the refusal of a certificate; its status is that of a passing one. */
+  /**
+   * How every release words the refusal of a certificate; its status is that of a transient
+   * refusal.
+   */
   private static final String NO_RIGHT = "the access rule does not allow";
 
   private static final long ANSWER_MILLIS = 2_000;
@@ -40,13 +43,15 @@ public final class LeaderCache {
   /**
    * The last answers.
    *
-   * @param members the address of each, by name
-   * @param voters as the leader has told them
+   * @param members the address of each member, by name
+   * @param voters as the leader has reported them
    */
   private record Known(
       SortedMap<String, String> members, Set<String> voters, @Nullable String leader) {}
 
-  /** The members as a node has told them, and the name or address by which it was asked. */
+  /**
+   * The members as a node has reported them, and the name or address by which that node was asked.
+   */
   public record Told(String node, PeerAnswer.Members view) {
 
     /** Whether that node leads. */
@@ -72,10 +77,11 @@ public final class LeaderCache {
   /**
    * Knows nothing yet.
    *
-   * @param group the id of the Raft group; answers for another one do not count. Null: any
+   * @param group the id of the Raft group; answers for another group do not count. Null: any
    * @param askMembers asks a node for the members of the group
-   * @param nodes all that may have a replica
-   * @param contact stands in for the leader, unless it has failed later than that one; may be null
+   * @param nodes all nodes that may have a replica
+   * @param contact stands in for the leader, unless it has failed later than the leader; may be
+   *     null
    */
   public LeaderCache(
       @Nullable UUID group,
@@ -97,7 +103,7 @@ public final class LeaderCache {
     return Optional.ofNullable(leader == null ? contact : leader);
   }
 
-  /** The leader, if it has answered the last question for the members; asks nobody. */
+  /** The leader, if it has answered the last question for the members; sends no request. */
   Optional<String> answeringLeader() {
     return Optional.ofNullable(known.leader()).filter(leader -> !troubles.containsKey(leader));
   }
@@ -124,12 +130,12 @@ public final class LeaderCache {
     return member.equals(contact);
   }
 
-  /** The voters; empty as long as the leader has not told them. */
+  /** The voters; empty as long as the leader has not reported them. */
   Set<String> voters() {
     return fresh().voters();
   }
 
-  /** The address of each member, by name; asks nobody. */
+  /** The address of each member, by name; sends no request. */
   public Map<String, String> addresses() {
     return known.members();
   }
@@ -145,7 +151,7 @@ public final class LeaderCache {
   }
 
   /**
-   * Asks all nodes now. Completes with the first of them, in their order, that tells the members.
+   * Asks all nodes now. Completes with the first node, in their order, that reports the members.
    */
   public CompletableFuture<Optional<Told>> askFirst() {
     Set<String> all = nodes.get();
@@ -185,7 +191,7 @@ public final class LeaderCache {
   /**
    * The leader if it is known, else one member after the other; empty if none is known.
    *
-   * @param besides those that were asked already
+   * @param besides the members that were asked already
    */
   Optional<String> member(Set<String> besides) {
     Optional<String> leader = leader().filter(name -> !besides.contains(name));
@@ -199,7 +205,7 @@ public final class LeaderCache {
         : Optional.of(members.get(Math.floorMod(next.getAndIncrement(), members.size())));
   }
 
-  /** That one has not answered as it should. */
+  /** This member has not answered as it should. */
   void doubt(String member) {
     isContactDoubted = isContact(member);
     depose(member);
@@ -213,8 +219,8 @@ public final class LeaderCache {
   }
 
   /*
-   * A leader that answers is asked alone: it knows the members, and says so when it leads no more. A
-   * node has one question at a time, so a silent one holds up no other.
+   * A leader that answers is asked alone: it knows the members, and says so when it leads no more.
+   * A node has one question at a time, so a silent node holds up no other.
    */
   private void poll() {
     Set<String> all = nodes.get();
@@ -268,7 +274,8 @@ public final class LeaderCache {
     return Optional.empty();
   }
 
-  /* The leader's word counts. Another member may be behind: it only shows where to look for one. */
+  /* The leader's answer counts. Another member may be behind: its answer only shows where to look
+   * for a leader. */
   private synchronized void learn(PeerAnswer.Members told, boolean leads) {
     SortedMap<String, String> members = new TreeMap<>();
     told.members().forEach((id, member) -> members.put(id, member.address()));

@@ -6,7 +6,9 @@ import java.util.Objects;
 import java.util.function.LongFunction;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Bytes that a replica sends page by page. A read throws what the call for a page throws. */
+/**
+ * Bytes that a replica sends page by page. A read passes on the exceptions of the call for a page.
+ */
 final class PagedStream extends InputStream {
 
   private final LongFunction<ByteString> pages;
@@ -16,7 +18,7 @@ final class PagedStream extends InputStream {
   private long offset;
 
   /**
-   * @param pages gives the page that begins at an offset; an empty one at the end
+   * @param pages gives the page that begins at an offset; an empty page at the end
    */
   PagedStream(LongFunction<ByteString> pages, Runnable closing) {
     this.pages = pages;

@@ -34,7 +34,7 @@ final class RemoteCursor implements MvccCursor {
   private static final int FULL_PAGE = 10_000;
   private static final Duration CLOSE = Duration.ofSeconds(5);
 
-  /** A member drops a pin of which it has not heard for three times as long. */
+  /** A member drops a pin that was not renewed for three times this interval. */
   private static final Duration KEEP = Duration.ofSeconds(20);
 
   private final Failover members;
@@ -51,9 +51,9 @@ final class RemoteCursor implements MvccCursor {
   /**
    * Reads the first page.
    *
-   * @param read how the timestamp is found, and what is read
+   * @param read how the timestamp is found, and the keys to read
    * @param first the deadline of that page
-   * @param ofStep gives the deadline of each later one
+   * @param ofStep gives the deadline of each later page
    */
   RemoteCursor(
       Failover members, ReadProto.Builder read, Deadline first, Supplier<Deadline> ofStep) {
@@ -80,7 +80,7 @@ final class RemoteCursor implements MvccCursor {
         });
   }
 
-  /* If that fails, the next page finds out. */
+  /* If the renewal of the pin fails, the next page finds out. */
   private void keep() {
     Failover.Answered pinned = pin;
     if (pinned != null) {
@@ -126,7 +126,7 @@ final class RemoteCursor implements MvccCursor {
                 UnavailableException::new));
         return;
       } catch (KvException | InvalidArgumentException e) {
-        if (ts == 0) { // release 0.2 has not told it, so nobody else can go on
+        if (ts == 0) { // release 0.2 sends no timestamp, so no other member can go on
           close();
           throw e;
         }
@@ -143,7 +143,7 @@ final class RemoteCursor implements MvccCursor {
         deadline);
   }
 
-  /* The member closes it by itself if it does not hear this. */
+  /* The member closes the pin by itself if this message is lost. */
   private void unpin() {
     Failover.Answered pinned = pin;
     pin = null;

@@ -108,9 +108,9 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   }
 
   /**
-   * The same for a client.
+   * Connects in the background, for a client.
    *
-   * @param cluster checks each node before the node's word on the members counts; null: none does
+   * @param cluster checks each node before the node's member list is trusted; null: no check
    * @param denial the {@link #denial} of the client's first group
    */
   public RemoteGroup(
@@ -171,8 +171,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   }
 
   /*
-   * A node refuses a request of another history. While the client knows none to name, it checks the
-   * node behind each new connection instead.
+   * A node refuses a request of another history. While the client knows no history to name, it
+   * checks the node behind each new connection instead.
    */
   private CompletableFuture<PeerAnswer> askMember(String member, PeerRequest request) {
     if (cluster == null
@@ -208,7 +208,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             });
   }
 
-  /* Those that may have a replica. */
+  /* The nodes that may have a replica. */
   private Set<String> nodes() {
     Set<String> nodes = new LinkedHashSet<>(context.nodes().get().keySet());
     nodes.remove(context.id());
@@ -222,18 +222,18 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     return addresses;
   }
 
-  /** The address of each member, by name, as far as it is known; has that brought up to date. */
+  /** The address of each member, by name, as far as it is known; also triggers a refresh. */
   public Map<String, String> knownMembers() {
     leaderCache.refresh();
     return leaderCache.addresses();
   }
 
-  /** What its members have told of the routes, if it is the first group. */
+  /** The members' reports on the routes, if this is the first group. */
   public ToldRoutes routes() {
     return members.routes();
   }
 
-  /** The leader, if it has answered lately; asks nobody. */
+  /** The leader, if it has answered lately; sends no request. */
   public Optional<String> answeringLeader() {
     return leaderCache.answeringLeader();
   }
@@ -314,7 +314,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   /**
    * Reads the group as a part of the sharded store, or asks its nodes for a moment of all shards.
    *
-   * @param before is told of each read first
+   * @param before is called before each read
    */
   public GroupReads reads(Scope scope, BiConsumer<ReadOptions, Deadline> before) {
     return new RemoteReads(
@@ -395,7 +395,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     return context.subscriptions().publisher(Alone::new, range, afterTs, progressEvery);
   }
 
-  /** This group as all that a watch reads. */
+  /** This group as the only group that a watch reads. */
   private final class Alone implements WatchedGroups {
 
     @Override
@@ -460,7 +460,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     }
   }
 
-  /* What the leader says. */
+  /* The leader's answer to a request. */
   private PeerAnswer told(PeerRequest request, Deadline deadline) {
     String leader =
         leaderCache
@@ -504,7 +504,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     return new RemoteLog(context.id(), this::currentMember, serving::isClosing);
   }
 
-  /* One that has just caught up with the group. */
+  /* A member that has just caught up with the group. */
   private RemoteReplica currentMember() {
     Deadline deadline = Deadline.after(READ);
     CompletableFuture<Failover.Answered> read =
@@ -523,7 +523,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     submitter.sessions().close(serving::refusal, SESSIONS_END);
   }
 
-  /** Ends what is under way. */
+  /** Ends the pending calls. */
   @Override
   public void close() {
     if (serving.close()) {

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The checkpoints and the log of a group of other nodes. One member answers until a call fails; all
- * members have the same committed entries, so any other one can go on. The thread of one {@link
- * LogArchiver} reads the log; any thread may copy a checkpoint or ask how far the group is.
+ * members have the same committed entries, so any other member can go on. The thread of one {@link
+ * LogArchiver} reads the log; any thread may copy a checkpoint or ask for the group's progress.
  */
 final class RemoteLog implements LogSource, Archivable {
 
@@ -42,7 +42,7 @@ final class RemoteLog implements LogSource, Archivable {
   private final Cancellation closing;
   private volatile @Nullable RemoteReplica member;
 
-  // Of the thread that reads the log.
+  // Confined to the thread that reads the log.
   private final Deque<LoggedProto> page = new ArrayDeque<>();
   private @Nullable Lineage known;
 
@@ -82,7 +82,7 @@ final class RemoteLog implements LogSource, Archivable {
     return ask(member(), ArchiveProto.newBuilder().setLogFrom(from));
   }
 
-  /* A recovery or a restore begins another log, which must not continue the kept one. */
+  /* A recovery or a restore begins another log, which must not continue the archived log. */
   private Lineage sameHistory(ResultProto told) {
     Lineage before = known;
     Lineage now = Lineage.decode(told.getContent().toByteArray());

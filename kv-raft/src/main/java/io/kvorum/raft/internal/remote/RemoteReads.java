@@ -78,7 +78,7 @@ final class RemoteReads extends GroupReads {
     return scan(members, timestamps.read(options, deadline), range, reverse, limit, deadline);
   }
 
-  /** Reads page after page, all at the timestamp of the first one. */
+  /** Reads page after page, all at the timestamp of the first page. */
   static CompletableFuture<Scanned> scan(
       Failover members,
       ReadProto.Builder first,

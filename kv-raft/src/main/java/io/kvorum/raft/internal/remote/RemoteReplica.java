@@ -40,7 +40,7 @@ public final class RemoteReplica {
   /** A checkpoint has two minutes to begin. */
   public static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  /** A replica closes a handle that is not used for three times as long. */
+  /** A replica closes a handle that is not used for three times this interval. */
   private static final long KEEP_SECONDS = 20;
 
   private final String member;
@@ -66,18 +66,18 @@ public final class RemoteReplica {
     this.ticker = ticker;
   }
 
-  /** What the replica tells of itself, by name. */
+  /** The replica's status facts, by name. */
   public Map<String, String> status() {
     return new LinkedHashMap<>(ask(CallProto.newBuilder().setReport(true)).getFactsMap());
   }
 
-  /** What the node finds out about all nodes and groups, by name. */
+  /** The node's view of all nodes and groups, by name. */
   public Map<String, String> clusterStatus() {
     return new LinkedHashMap<>(ask(CallProto.newBuilder().setClusterStatus(true)).getFactsMap());
   }
 
   /**
-   * Writes a backup of everything that the replica has applied into a folder of this host, as
+   * Writes a full backup of all entries that the replica has applied into a folder of this host, as
    * {@link io.kvorum.raft.KvNode#backup(Path)} does on the replica's own.
    */
   public Backup backup(Path folder) {
@@ -109,19 +109,19 @@ public final class RemoteReplica {
   }
 
   /**
-   * What {@link #moveLargeValues} has done.
+   * The progress of {@link #moveLargeValues}.
    *
-   * @param values how many it has moved
-   * @param bytes of them
-   * @param ended false: it goes on
+   * @param values how many values were moved
+   * @param bytes of these values
+   * @param ended false: the move goes on
    */
   public record Moved(long values, long bytes, boolean ended) {}
 
   /**
    * Has the replica move the bytes of large values out of the store into files beside it, where
-   * they are since version 0.2; or asks how far that is. Returns at once.
+   * they are since version 0.2; or asks for the progress. Returns at once.
    *
-   * @throws KvException if it has ended early, saying why
+   * @throws KvException if the move has ended early, saying why
    */
   public Moved moveLargeValues() {
     ResultProto told = ask(CallProto.newBuilder().setRelocate(true));
@@ -141,7 +141,7 @@ public final class RemoteReplica {
   /**
    * Uses a handle from time to time, because a backup may read its own folder for minutes.
    *
-   * @return closes the handle; the replica does so by itself if it does not hear that
+   * @return closes the handle; the replica does so by itself if that message is lost
    */
   Runnable keepOpen(long handle, Supplier<CallProto.Builder> use) {
     AtomicBoolean isOpen = new AtomicBoolean(true);

@@ -148,7 +148,7 @@ final class RemoteStore implements StoreReader {
   }
 
   /**
-   * Walks over pages of records, each as it is when it is asked for. The first one is part of the
+   * Walks over pages of records, each as it is when it is asked for. The first page is part of the
    * call that opens the walk.
    */
   private final class Records implements RecordCursor {

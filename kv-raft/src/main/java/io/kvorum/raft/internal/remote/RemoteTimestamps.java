@@ -17,7 +17,7 @@ import java.util.function.BiConsumer;
 /**
  * Has a member of a remote group find read timestamps.
  *
- * @param before is told of each read first
+ * @param before is called before each read
  */
 record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, Deadline> before)
     implements TimestampSource {
@@ -56,7 +56,7 @@ record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, D
     return ask(read, deadline);
   }
 
-  /* A moment of all shards is no timestamp of the group that tells it. */
+  /* A moment of all shards is no timestamp of the group that reports it. */
   private CompletableFuture<Long> ask(ReadProto.Builder read, Deadline deadline) {
     return members
         .read(CallProto.Builder::setTimestamp, read, deadline)

@@ -8,12 +8,15 @@ import java.nio.channels.UnresolvedAddressException;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
-/** A replica with TLS closes a connection in plain text without a word. */
+/** A replica with TLS closes a connection in plain text silently. */
 public final class TlsHint {
 
   private TlsHint() {}
 
-  /** The end of the message for a first call that has failed so; empty if TLS is not the cause. */
+  /**
+   * The end of the message for a first call that has failed with this error; empty if TLS is not
+   * the cause.
+   */
   public static String of(Dialling dialling, Throwable error) {
     boolean wasClosed = false;
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What the results of the first group have told a client of the routes. Thread-safe. */
+/** A client's knowledge of the routes, from the results of the first group. Thread-safe. */
 public final class ToldRoutes implements SpreadNews {
 
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(2);

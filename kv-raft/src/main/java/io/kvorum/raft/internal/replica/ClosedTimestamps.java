@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * is the model. Thread-safe; never blocks.
  *
  * <p>Invariants: (1) a timestamp is closed only while nothing is proposed and the whole log is
- * applied; later proposals of this replica get higher hints. (2) It is not above the {@link
- * Ceiling} of this term, so later leaders commit above it, and nobody has to confirm that this one
- * still leads. (3) It is below the next expiry, which a mirror must not show before a read does.
+ * applied; later proposals of this replica get higher hints. (2) A closed timestamp is not above
+ * the {@link Ceiling} of this term, so later leaders commit above it, and no quorum has to confirm
+ * that this replica still leads. (3) A closed timestamp is below the next expiry, which a mirror
+ * must not show before a read does.
  */
 final class ClosedTimestamps {
 
@@ -64,7 +65,9 @@ final class ClosedTimestamps {
     this.log = log;
   }
 
-  /** As {@link GroupServer#propose}; every proposal of this replica must come by here. */
+  /**
+   * As {@link GroupServer#propose}; every proposal of this replica must pass through this method.
+   */
   CompletableFuture<RaftClientReply> propose(ProposalGate command) {
     long term = server.term();
     if (term != openTerm && !opens(term)) {
@@ -112,7 +115,7 @@ final class ClosedTimestamps {
     return raiseIfPassed().thenApply(raised -> close());
   }
 
-  /* Those who ask at the same time share the entry. */
+  /* Concurrent callers share the entry. */
   private CompletableFuture<@Nullable Void> raiseIfPassed() {
     CompletableFuture<@Nullable Void> next = new CompletableFuture<>();
     synchronized (this) {
@@ -135,7 +138,7 @@ final class ClosedTimestamps {
 
   private PeerAnswer close() {
     long term = server.term();
-    long now = state.machine().closeTimestamp(); // first: what is not counted yet is stamped later
+    long now = state.machine().closeTimestamp(); // first: an uncounted proposal is stamped later
     boolean isQuiet = proposals.get() == 0;
     long lastIndex = server.lastIndex();
     Commit applied = state.applied().last();

@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who of the group is there, as far as this replica has to know: everybody while there is no
- * leader, and its followers when it leads. Who is missing, and why, is one line in the log; another
- * one comes when that changes, and one when it is over. A peer that is back while there is no
- * leader gets its vote asked for at once.
+ * Tracks which members are reachable, as far as this replica has to know: all members while there
+ * is no leader, and its followers when it leads. One log line names the missing members and the
+ * reasons; another line follows when that changes, and one when all are back. A peer that is back
+ * while there is no leader is asked for its vote at once.
  *
- * <p>It looks once in the shortest election timeout, or twice without a leader, on the timer, and
- * asks nobody while all is well.
+ * <p>The detector polls once in the shortest election timeout, or twice without a leader, on the
+ * timer, and sends no request while all is well.
  */
 final class FailureDetector {
 
@@ -44,7 +44,7 @@ final class FailureDetector {
   /* Peers that could not be connected to. Raft's own connections to them may wait for long. */
   private final Set<String> lost = ConcurrentHashMap.newKeySet();
 
-  // Of the look that is under way: there is one at a time.
+  // Confined to the running poll; there is one poll at a time.
   private long ledNanos = Ticker.SYSTEM.nanos();
   private long leadsNanos; // since when this replica leads in this term
   private long ledTerm = -1;
@@ -62,7 +62,7 @@ final class FailureDetector {
     this.patienceNanos = 3 * electionNanos;
   }
 
-  /** Begins; once. It ends with the timer. */
+  /** Starts the polling; call once. Polling ends with the timer. */
   void start() {
     scheduler.later(periodNanos, this::look);
   }
@@ -76,7 +76,7 @@ final class FailureDetector {
     }
   }
 
-  /* What to say now; empty while all is well, or not known to be otherwise. */
+  /* The problem to log now; empty while all is well, or not known to be otherwise. */
   private String trouble() {
     long now = scheduler.ticker().nanos();
     if (server.leader().isEmpty()) {
@@ -89,18 +89,18 @@ final class FailureDetector {
     }
     ledNanos = now;
     if (!server.isElected()) {
-      return saidAsLeader ? said : ""; // how its followers do, only the leader knows
+      return saidAsLeader ? said : ""; // only the leader knows its followers' status
     }
     long term = server.term();
-    if (term != ledTerm) { // one that is elected anew counts the silence of the others anew
+    if (term != ledTerm) { // a new leader restarts the silence timers
       ledTerm = term;
       leadsNanos = now;
     }
     Set<String> silent = server.silentSince(TimeUnit.NANOSECONDS.toMillis(patienceNanos));
     if (silent.isEmpty() && now - leadsNanos < patienceNanos) {
-      return said; // it has not missed anybody yet
+      return said; // it has not missed any follower yet
     }
-    silent.forEach(this::call); // what keeps it away, only a question can tell
+    silent.forEach(this::call); // only a request can show why a peer is away
     SortedMap<String, String> reasons = new TreeMap<>(links.unreachable());
     reasons.keySet().retainAll(silent);
     return reasons.keySet().equals(silent) ? new Absence(reasons, false).toString() : said;
@@ -111,7 +111,7 @@ final class FailureDetector {
     if (absence.leavesNoMajority()) {
       return absence.toString();
     }
-    // They can be reached, so they will agree on a leader; and if not, there is more to it.
+    // The peers can be reached, so they will agree on a leader; and if not, there is more to it.
     return nanos < 4 * patienceNanos
         ? said
         : absence.orElse("no leader is elected, though a majority of the replicas can be reached");
@@ -133,8 +133,8 @@ final class FailureDetector {
   }
 
   /*
-   * Only what two looks agree on, and no more than a line in some seconds: a peer that goes away
-   * gives more than one reason at first, and one that is overloaded comes and goes.
+   * Logs only a problem on which two polls agree, and no more than a line in some seconds: a peer
+   * that goes away gives more than one reason at first, and an overloaded peer comes and goes.
    */
   private void tell(String trouble) {
     boolean same = trouble.equals(seen);
@@ -148,9 +148,10 @@ final class FailureDetector {
     if (trouble.isEmpty()) {
       Optional<String> leader = server.leader();
       if (leader.isEmpty()) {
-        return; // it was lost since this look began
+        return; // it was lost since this poll began
       }
-      // As loud as what it ends. Whether all are there, only the leader knows.
+      // Logged at the level of the warning that this line ends. Only the leader knows whether all
+      // members are there.
       LOG.warn(
           "{}: {}",
           server.self(),

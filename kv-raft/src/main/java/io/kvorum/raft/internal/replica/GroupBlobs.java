@@ -92,7 +92,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
 
   @Override
   public Optional<String> lacking(long index) {
-    synchronized (this) { // a second caller gets the result of the first one's look
+    synchronized (this) { // a second caller gets the result of the first caller's scan
       if (backlog.await(index)) {
         if (refersToNone()) {
           backlog.noneAt(index);
@@ -124,7 +124,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
         + (isStalled ? ", and no member that answers has given them" : "");
   }
 
-  /* A silent member may hold the only copy, so only the operator can give it up. */
+  /* A silent member may hold the only copy, so only the operator can give that copy up. */
   private String advice(Set<Blob> missing) {
     return ". They belong to the keys "
         + BackupBlobs.shown(BlobReads.keys(store, missing))
@@ -150,7 +150,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
             host.blobs().threads());
   }
 
-  /* Of one upload; or 0: of all, but for the lost ones. */
+  /* The missing blobs of one upload; for 0, all missing blobs except the lost ones. */
   private Set<Blob> missing(long upload) {
     Set<Blob> missing = new LinkedHashSet<>();
     Consumer<Blob> visitor =

@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has this replica taken into a group that does not know it yet. Of one thread.
+ * Has this replica added to a group that does not know it yet. Confined to one thread.
  *
- * <p>Once it is a member the others may need its vote at any moment, so it finds out before from
- * when on it may vote: it asks the leader, which must not count it among the members, what is
- * committed. {@link io.kvorum.raft.internal.member} says why that is enough.
+ * <p>Once the replica is a member, the others may need its vote at any moment. So it first finds
+ * out from when on it may vote: it asks the leader, which must not count it among the members, for
+ * the commit index. {@link io.kvorum.raft.internal.member} says why that is enough.
  */
 final class Joiner {
 
@@ -52,11 +52,13 @@ final class Joiner {
   }
 
   /**
-   * Asks whoever leads, and returns when this replica is a member.
+   * Asks the current leader, and returns when this replica is a member.
    *
-   * @param committedBefore told a leader, and the last index that it has committed without this
-   *     replica, before the leader is asked to add it; never if it was a member all along
-   * @throws UnavailableException if it is no member at the deadline; it may become one later
+   * @param committedBefore called with a leader, and the last index that it has committed without
+   *     this replica, before the leader is asked to add this replica; never called if the replica
+   *     was a member all along
+   * @throws UnavailableException if the replica is no member at the deadline; it may become one
+   *     later
    */
   void join(String address, Deadline deadline, ObjLongConsumer<String> committedBefore) {
     String why = "no member was reached";
@@ -78,7 +80,10 @@ final class Joiner {
     throw new UnavailableException("replica " + server.self() + " is no member yet: " + why, null);
   }
 
-  /** Finds out from when on it may vote, as {@link #join} does, and does not ask to be added. */
+  /**
+   * Finds out from when on this replica may vote, as {@link #join} does, and does not ask to be
+   * added.
+   */
   void prepare(ObjLongConsumer<String> committedBefore) {
     if (!knowsCommitted && server.leader().isEmpty()) {
       for (String peer : others.get()) {
@@ -98,7 +103,7 @@ final class Joiner {
     }
   }
 
-  /* The address of the leader, if that has joined since this replica was told the members. */
+  /* The address of the leader, if the leader has joined since this replica was told the members. */
   private String orNewerLeader(String peer) {
     if (!(ask(peer, new PeerRequest.AskMembers()) instanceof PeerAnswer.Members told)) {
       return peer;

@@ -35,7 +35,8 @@ public final class Leadership {
   private static final long SHORTEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final long LONGEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /* What is behind by more could not catch up within an election, and writes wait meanwhile. */
+  /* A replica that is further behind could not catch up within an election, and writes wait
+   * meanwhile. */
   private static final long MOST_BEHIND = 1_000;
 
   private final GroupServer server;
@@ -50,7 +51,10 @@ public final class Leadership {
     this.closed = closed;
   }
 
-  /** Moves it to a peer, from whichever replica leads; see {@link KvNode#transferLeadership}. */
+  /**
+   * Moves leadership to a peer, from whichever replica leads; see {@link
+   * KvNode#transferLeadership}.
+   */
   public void transfer(String to, Duration timeout) {
     Deadline deadline = Deadline.after(timeout);
     if (!server.voters().current().contains(to)) {
@@ -118,7 +122,10 @@ public final class Leadership {
     return TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis());
   }
 
-  /** Moves it from this replica, which must lead, to the best of the others that can be reached. */
+  /**
+   * Moves leadership from this replica, which must lead, to the best of the others that can be
+   * reached.
+   */
   CompletableFuture<Void> handOver(Deadline deadline) {
     Set<String> others = new TreeSet<>(server.others());
     others.removeAll(links.unreachable().keySet());
@@ -138,7 +145,7 @@ public final class Leadership {
             });
   }
 
-  /** Moves it from this replica, which must lead, to the one of these that is the least behind. */
+  /** Moves leadership from this replica, which must lead, to the successor that is least behind. */
   CompletableFuture<Void> handOver(Set<String> successors, Deadline deadline) {
     return successors.stream()
         .min(Comparator.comparingLong(server::entriesBehind))
@@ -147,8 +154,8 @@ public final class Leadership {
   }
 
   /**
-   * The conditions of those peers that answer within so long, and an election timeout at most. That
-   * of an older version has no facts. The future never fails.
+   * The conditions of those peers that answer within the given time, and an election timeout at
+   * most. The condition of an older version has no facts. The future never fails.
    */
   CompletableFuture<Map<String, PeerAnswer.Condition>> conditions(Set<String> peers, long millis) {
     Map<String, PeerAnswer.Condition> told = new ConcurrentHashMap<>();
@@ -176,8 +183,8 @@ public final class Leadership {
   }
 
   /**
-   * Moves it from this replica, which must lead, unless the peer says that it is unfit. The future
-   * fails saying why it did not move.
+   * Moves leadership from this replica, which must lead, unless the peer says that it is unfit. The
+   * future fails saying why leadership did not move.
    */
   CompletableFuture<Void> transferHere(String to, Deadline deadline) {
     Set<String> peer = server.others().contains(to) ? Set.of(to) : Set.of();
@@ -191,8 +198,8 @@ public final class Leadership {
   }
 
   /*
-   * No write is taken until it has moved or failed, so that is not begun with a replica that could
-   * not take over, and ends after an election timeout.
+   * No write is accepted until leadership has moved or the transfer has failed. So no transfer is
+   * begun to a replica that could not take over, and a transfer ends after an election timeout.
    */
   private CompletableFuture<Void> move(String to, Deadline deadline) {
     if (server.silentSince(server.electionMaxMillis()).contains(to)) {
@@ -224,7 +231,7 @@ public final class Leadership {
     }
   }
 
-  /* Returns why it may not have worked. */
+  /* Returns why the transfer may not have worked. */
   private String ask(String leader, String to, Deadline deadline) {
     try {
       if (leader.equals(server.self())) {

@@ -18,10 +18,10 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Compares what this replica has applied of the log with what the others have. They can only differ
- * if something that Raft relies on was broken, a disk that lies or a directory put back by hand.
- * The replica that differs from as many others as can be a majority without it must not answer any
- * more.
+ * Compares the log entries that this replica has applied with those of the other replicas. The logs
+ * can only differ if something that Raft relies on was broken, a disk that lies or a directory put
+ * back by hand. The replica that differs from as many others as can be a majority without it must
+ * not answer any more.
  */
 final class LogComparison {
 
@@ -37,8 +37,8 @@ final class LogComparison {
    * @param newest the newest part of the log that can be compared, see {@link LogDigests}
    * @param digests the checksum of a part
    * @param others the other members
-   * @param peers asks one of them
-   * @param failed told when this replica must stop
+   * @param peers asks one of these members
+   * @param failed called when this replica must stop
    */
   LogComparison(
       Supplier<OptionalLong> newest,
@@ -60,7 +60,7 @@ final class LogComparison {
 
   /** Asks the other members; never blocks. */
   void run() {
-    // The newest but one: others may be a little behind.
+    // The second newest part: other replicas may be a little behind.
     long window = newest.get().orElse(0) - 1;
     OptionalLong own = window < 0 ? OptionalLong.empty() : digests.apply(window);
     if (own.isEmpty()) {
@@ -75,7 +75,7 @@ final class LogComparison {
               .apply(peer, new PeerRequest.Digest(window))
               .thenAccept(
                   answer -> {
-                    // One that has not applied this part, or is of version 0.1, refuses.
+                    // A member that has not applied this part, or is of version 0.1, refuses.
                     if (answer instanceof PeerAnswer.Digest digest
                         && digest.checksum() != own.getAsLong()
                         && differing.add(peer)

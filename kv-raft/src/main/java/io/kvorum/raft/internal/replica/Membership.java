@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds members to the group and removes them, one at a time. Whichever replica is asked, the leader
- * does it; what was asked for twice is done once.
+ * does it; a repeated request takes effect once.
  */
 public final class Membership {
 
@@ -101,12 +101,15 @@ public final class Membership {
     return members.all();
   }
 
-  /** The members and how they do, see {@link Roster}. */
+  /** The members and their status, see {@link Roster}. */
   public Roster roster() {
     return roster;
   }
 
-  /** The same with the condition that each member tells. The future is bounded, and never fails. */
+  /**
+   * The members, with the condition that each member reports. The future is bounded, and never
+   * fails.
+   */
   public CompletableFuture<SortedMap<String, GroupMember>> members() {
     return roster
         .find()
@@ -134,19 +137,19 @@ public final class Membership {
     beforeRemoval = step;
   }
 
-  /** The names of the members without this one. */
+  /** The names of the members without this replica. */
   Set<String> others() {
     Set<String> others = new TreeSet<>(addresses().keySet());
     others.remove(server.self());
     return others;
   }
 
-  /** Asks whoever leads. */
+  /** Sends changes to the current leader. */
   public MembersChange change() {
     return change;
   }
 
-  /** Has this replica taken in. */
+  /** Has this replica added to the group. */
   Joiner joiner() {
     return joiner;
   }
@@ -161,7 +164,7 @@ public final class Membership {
         : links.ask(known, request);
   }
 
-  /** Changes them as the leader; the future fails saying why they are not changed. */
+  /** Changes the members as the leader; the future fails saying why they are not changed. */
   public CompletableFuture<Void> changeHere(PeerRequest request) {
     if (!server.isReadyLeader()) {
       return refused("this replica does not lead");
@@ -315,7 +318,7 @@ public final class Membership {
                     : CompletableFuture.failedFuture(error));
   }
 
-  /* A leader that removes itself would leave the group without one for a while. */
+  /* A leader that removes itself would leave the group without a leader for a while. */
   private CompletableFuture<Void> handOver() {
     return leadership
         .handOver(Deadline.after(HAND_OVER))
@@ -379,7 +382,7 @@ public final class Membership {
     }
     if (cause instanceof IllegalStateException
         || cause instanceof ReconfigurationTimeoutException) {
-      // Ratis 3.3.0 keeps appenders of those who left under this leader, and stops those of a
+      // Ratis 3.3.0 keeps appenders of members that left under this leader, and stops those of a
       // change that failed; under the next leader all is new.
       CompletableFuture<Void> unused =
           leadership.handOver(Deadline.after(HAND_OVER)).exceptionally(e -> null);

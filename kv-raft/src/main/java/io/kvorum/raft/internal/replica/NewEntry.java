@@ -19,12 +19,13 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has an entry committed that changes nothing, and waits until this replica has applied it. It
- * votes from then on, also while it still fetches parts of large values: the others may need its
- * vote to have a leader. A replica that joins a group has itself taken in before: it could not
+ * Has an entry committed that changes nothing, and waits until this replica has applied it. The
+ * replica votes from then on, also while it still fetches blobs of large values: the others may
+ * need its vote to have a leader. A replica that joins a group has itself added first: it could not
  * follow a leader otherwise.
  *
- * @param joinAddress where the others reach a replica that joins; null for one that belongs already
+ * @param joinAddress where the others reach a replica that joins; null for a replica that is a
+ *     member already
  */
 record NewEntry(
     Submitter submitter,

@@ -18,7 +18,7 @@ import io.kvorum.raft.internal.submit.Submitter;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** What a replica answers to the requests of other nodes. */
+/** A replica's handlers for the requests of other nodes. */
 record PeerHandlers(
     Replica replica,
     Submitter submitter,
@@ -49,7 +49,8 @@ record PeerHandlers(
                 replica
                     .leadership()
                     .transferHere(to.to(), Dispatcher.deadline(to.timeoutMillis()))));
-    // The promise first: one of an earlier term comes with a later term, and counts for nothing.
+    // The promise first: a promise of an earlier term comes with a later term, and counts for
+    // nothing.
     dispatcher.atOnce(
         PeerRequest.TermProbe.class,
         (probe, sender) ->

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
  * Keeps a learner from becoming a voter until it holds the bytes of large values. Raft itself waits
  * for the log alone.
  *
- * <p>The leader asks in rounds, each for what was committed at its beginning. After a short round
- * the learner has caught up.
+ * <p>The leader asks in rounds, each for the entries that were committed at its beginning. After a
+ * short round the learner has caught up.
  *
  * @param link to the learner, at its address
  * @param change of the members; the questions end with it

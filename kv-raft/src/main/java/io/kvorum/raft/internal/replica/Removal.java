@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Finds out that this replica was removed from its group. One that has not heard of the change
- * stands for election, and the leader's answer closes it. One whose log holds the change does not
- * stand and hears of nobody, so it asks the leader.
+ * Finds out that this replica was removed from its group. A replica that has not heard of the
+ * change stands for election, and the leader's answer closes it. A replica whose log holds the
+ * change does not stand and hears from no leader, so it asks the leader.
  */
 final class Removal {
 
@@ -40,10 +40,10 @@ final class Removal {
 
   /**
    * @param wayBack how a removed replica comes back
-   * @param remembers whether this replica was a member: one that joins is unknown at first
+   * @param remembers whether this replica was a member: a replica that joins is unknown at first
    * @param others names of the other members
-   * @param peers asks one of them
-   * @param failed told when this replica must stop
+   * @param peers asks one of these members
+   * @param failed called when this replica must stop
    */
   Removal(
       GroupServer server,
@@ -60,7 +60,7 @@ final class Removal {
     this.failed = failed;
   }
 
-  /** Looks now and then, until the timer is closed. */
+  /** Polls now and then, until the timer is closed. */
   void begin(Scheduler scheduler) {
     scheduler.every(TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), this::look);
   }

@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes what the state machine tells to where it belongs. It exists before the node does: until
- * {@link #connect} other replicas are told that this one is starting.
+ * Dispatches the state machine's events. This listener exists before the node does: until {@link
+ * #connect} other replicas are told that this replica is starting.
  */
 final class ReplicaEvents implements ReplicaListener {
 
@@ -81,7 +81,8 @@ final class ReplicaEvents implements ReplicaListener {
     waiters.advance(position, store.lastCommitTs());
   }
 
-  /* Every write of the group comes by its leader, also those of nodes that have no replica. */
+  /* Every write of the group passes through its leader, also the writes of nodes that have no
+   * replica. */
   @Override
   public void proposed(Command command) {
     if (!command.requests().stream().allMatch(ReplicaEvents::isOfLargeValue)) {
@@ -149,7 +150,7 @@ final class ReplicaEvents implements ReplicaListener {
     }
   }
 
-  /** Nobody but the owner may end a node unnoticed. */
+  /** Only the owner may end a node unnoticed. */
   @Override
   public void closed() {
     if (service != null && !serving.isClosing() && serving.failure().isEmpty()) {

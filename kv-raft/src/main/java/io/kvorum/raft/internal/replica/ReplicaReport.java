@@ -13,7 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** What a replica tells an operator of itself; it asks nobody. */
+/** A replica's status report for an operator. The report needs no other replica. */
 record ReplicaReport(
     Host host,
     ReplicaState state,
@@ -22,7 +22,7 @@ record ReplicaReport(
     Health health,
     GroupLevel level) {
 
-  /** One line for each thing, by its name. */
+  /** One line for each fact, by its name. */
   Map<String, String> lines() {
     Map<String, String> lines = new LinkedHashMap<>();
     lines.put("replica", host.id());

@@ -23,11 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.statemachine.StateMachine;
 
 /**
- * What a replica has applied, and what hears of it. It is there before the Raft server is, which
- * applies the log to it.
+ * The applied state of a replica, and its listeners. This state exists before the Raft server,
+ * which applies the log to it.
  *
- * @param applied tells how far that is
- * @param observation where what is measured and counted goes
+ * @param applied reports the applied position
+ * @param observation receives timings and counts
  */
 public record ReplicaState(
     RocksMvccStore store,
@@ -85,7 +85,10 @@ public record ReplicaState(
     return new ReplicaState(store, machine, applied, clock, events, serving, observation);
   }
 
-  /** Tells this watcher, and no earlier one, of each new catalog of routes. It must not block. */
+  /**
+   * Tells this watcher, and no earlier watcher, of each new catalog of routes. The watcher must not
+   * block.
+   */
   public void watchRoutes(Runnable watcher) {
     events.watchRoutes(watcher);
   }

@@ -12,10 +12,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stops the Raft server of a group, and with it the port, unless other groups use that. A failure
- * and the owner may both ask for it, and Ratis itself stops a server whose log has failed. Whoever
- * comes second is told by Ratis at once that it is closed, while the first is still at it; so this
- * waits for the end.
+ * Stops the Raft server of a group, and with it the port, unless other groups use the port. A
+ * failure and the owner may both ask for the stop, and Ratis itself stops a server whose log has
+ * failed. Ratis tells the second caller at once that the server is closed, while the first caller
+ * is still closing it; so this class waits for the end.
  */
 final class ServerStop {
 
@@ -32,8 +32,8 @@ final class ServerStop {
   }
 
   /**
-   * Begins it, unless it has begun. The future completes when nothing uses the stores any more, and
-   * fails when that is not certain.
+   * Begins the stop, unless it has begun. The future completes when nothing uses the stores any
+   * more, and fails when that is not certain.
    */
   CompletableFuture<@Nullable Void> begin() {
     if (!begun.getAndSet(true)) {

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 
 /**
  * Handles a lone founder that a group calls only after its start, for example when a partition
- * ends. A founder without writes joins that group. One with writes stops, because an operator must
- * decide what becomes of them.
+ * ends. A founder without writes joins that group. A founder with writes stops, because an operator
+ * must decide what becomes of these writes.
  *
  * @param isUnused whether nothing else of the node depends on the founder's history
  * @param join has the node join the caller's group; it must not block
@@ -32,7 +32,7 @@ public record SplitBrain(
     BooleanSupplier isUnused,
     Consumer<GroupCalls.Call> join) {
 
-  /** Begins; once. */
+  /** Starts to watch the calls; call once. */
   public void watch(GroupCalls calls) {
     GroupServer server = replica.server();
     if (bootstrap == Bootstrap.LONE && !holdsWrites(replica.state().store())) {
@@ -61,7 +61,7 @@ public record SplitBrain(
   private boolean takes(GroupCalls.Call call, PeerIdentity sender) {
     ReplicaState state = replica.state();
     Lineage.History own = Lineage.of(state.store()).current().orElse(null);
-    // A founder without a history has one in a moment, and the group calls again.
+    // A founder without a history gets a history in a moment, and the group calls again.
     if (!GroupCalls.isBelieved(sender) || own == null || !isOfAnotherGroup(call, own)) {
       return false;
     }
@@ -90,8 +90,8 @@ public record SplitBrain(
       // This is a copy from before the group grew.
       return call.leaderTerm().orElse(0) > replica.server().term();
     }
-    // A group from init or a restore is meant to replace the old one. A candidate without a history
-    // may be a member that was removed before the upgrade.
+    // A group from init or a restore is meant to replace the old group. A candidate without a
+    // history may be a member that was removed before the upgrade.
     return bootstrap == Bootstrap.LONE
         && !own.isFork()
         && (call.history() != null || call.leaderTerm().isPresent());

@@ -41,7 +41,7 @@ final class Standby {
     this.server = seat.server();
   }
 
-  /** Looks now and then, until the timer is closed. */
+  /** Polls now and then, until the timer is closed. */
   void begin(Scheduler scheduler) {
     scheduler.every(settings.electionMax().toNanos(), this::look);
   }
@@ -106,7 +106,7 @@ final class Standby {
             });
   }
 
-  /* Never fails: the next look asks again. */
+  /* Never fails: the next poll asks again. */
   private static CompletableFuture<Void> each(
       Set<String> addresses, Function<String, CompletableFuture<?>> question) {
     return CompletableFuture.allOf(

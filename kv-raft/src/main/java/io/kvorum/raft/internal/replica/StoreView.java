@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** A store that a node hands out: reads go through, each kind of view says what else does. */
+/** A store that a node hands out: reads go through, each kind of view says which other calls do. */
 abstract class StoreView implements MvccStore {
 
   private volatile MvccStore store;
@@ -117,6 +117,6 @@ abstract class StoreView implements MvccStore {
   /** The node closes the store. */
   @Override
   public final void close() {
-    // Nothing: the view is the caller's, the store is the node's.
+    // Does nothing: the view is the caller's, the store is the node's.
   }
 }

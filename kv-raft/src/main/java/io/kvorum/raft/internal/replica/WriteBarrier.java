@@ -33,13 +33,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds up the writes of a group for a moment, so that somebody can read it together with other
- * groups. The leader does that. A pause ends by itself when its owner does not end it: it may be
- * gone. Thread-safe; never blocks.
+ * Holds up the writes of a group for a moment, so that a caller can read the group together with
+ * other groups. The leader does that. A pause ends by itself when its owner does not end it,
+ * because the owner may be gone. Thread-safe; never blocks.
  */
 public final class WriteBarrier {
 
-  /** How long the writes wait for an owner that says nothing more, unless it asks for longer. */
+  /** How long the writes wait for a silent owner, unless the owner asks for longer. */
   private static final Duration SILENCE = Duration.ofMillis(250);
 
   /** How long one step may take. */
@@ -102,8 +102,9 @@ public final class WriteBarrier {
   }
 
   /*
-   * Pauses that overlap are one for the writes. Once the first of them ends, further ones must wait, and
-   * then for as long again as the writes have waited: reads that follow each other must not stop them.
+   * Pauses that overlap are one pause for the writes. Once the first of them ends, further pauses
+   * must wait, and then for as long again as the writes have waited: reads that follow each other
+   * must not stop the writes.
    */
   private CompletableFuture<PeerAnswer> begin(Duration silence) {
     if (!server.isReadyLeader()) {
@@ -147,7 +148,7 @@ public final class WriteBarrier {
     next.forEach(pausing -> pausing.turn.complete(null));
   }
 
-  /* Complete when all that was written before can be read here. */
+  /* Complete when all earlier writes can be read here. */
   private CompletableFuture<PeerAnswer> hold(long number, Duration silence) {
     return submitter
         .pause(this::passes)
@@ -155,7 +156,7 @@ public final class WriteBarrier {
         .thenApply(
             position -> {
               alarm(number, silence);
-              // In this order: what is not prepared any more is below the timestamp.
+              // In this order: a transaction that is no longer prepared is below the timestamp.
               List<TransactionId> prepared = prepared();
               long last = StateReads.twoPhases(store).lastCommitTs();
               return new PeerAnswer.Paused(
@@ -171,8 +172,8 @@ public final class WriteBarrier {
   }
 
   /*
-   * Proposed here and committed in the same term, the entry also proves that this replica has led all
-   * the time. Another leader would carry it out too, but holds up nothing.
+   * Proposed here and committed in the same term, the entry also proves that this replica has led
+   * all the time. Another leader would apply the entry too, but holds up nothing.
    */
   private CompletableFuture<PeerAnswer> bring(long number, long to) {
     OptionalLong term = alarm(number, STEP);
@@ -203,7 +204,8 @@ public final class WriteBarrier {
         "the writes of the group have gone on, or its leader has changed", null);
   }
 
-  /* Ends a pause later if nothing more is heard; its term, empty if it has ended. */
+  /* Ends a pause later if nothing more is heard; returns the pause's term, or empty if the pause
+   * has ended. */
   private synchronized OptionalLong alarm(long number, Duration time) {
     Pausing pausing = open.get(number);
     if (pausing == null) {
@@ -222,7 +224,7 @@ public final class WriteBarrier {
     pausing.alarm = scheduler.after(time.toNanos(), () -> end(pausing.number));
   }
 
-  /* False if it had ended before. */
+  /* False if the pause had ended before. */
   private boolean end(long number) {
     synchronized (this) {
       Pausing pausing = open.remove(number);
@@ -243,7 +245,8 @@ public final class WriteBarrier {
     return true;
   }
 
-  /* What lets time pass, and the ends of transactions that other groups have decided. */
+  /* The requests that pass a pause: those that let time pass, and the ends of transactions that
+   * other groups have decided. */
   private boolean passes(Request request) {
     return !(request instanceof Request.Commit commit && isDecidedHere(commit.id()));
   }

@@ -2,7 +2,7 @@
 
 /**
  * One replica of one Raft group: its store and log, submission, reads, watches, maintenance, and
- * its membership in the group. What groups share is in {@code io.kvorum.raft.internal.node}.
+ * its membership in the group. The shared resources are in {@code io.kvorum.raft.internal.node}.
  *
  * <p>Internal: may change in any release.
  */

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Resolves the host names of replicas, for channels whose target is made by {@link #target}.
  *
- * <p>gRPC's own way writes a warning with a stack trace to java.util.logging, past the settings of
- * the application, each time that it does not know a name; and while a replica is away it is asked
- * several times a second. Here an unknown name gives an address that cannot be connected to, which
- * fails as quietly as a host where nobody listens.
+ * <p>gRPC's own resolver writes a warning with a stack trace to java.util.logging, past the
+ * settings of the application, each time that it does not know a name; and while a replica is away
+ * the resolver is asked several times a second. Here an unknown name gives an address that cannot
+ * be connected to, which fails as quietly as a host with a closed port.
  */
 public final class HostNames extends NameResolverProvider {
 
@@ -35,7 +35,7 @@ public final class HostNames extends NameResolverProvider {
       Pattern.compile("([^\\s:\\[\\]]+|\\[[^\\s\\[\\]]+\\]):[0-9]{1,5}");
 
   static {
-    // Of Ratis's own copy of gRPC. Nobody else's targets are of this scheme.
+    // Registered with Ratis's shaded gRPC. No other code uses this scheme for its targets.
     NameResolverRegistry.getDefaultRegistry().register(new HostNames());
   }
 
@@ -45,9 +45,9 @@ public final class HostNames extends NameResolverProvider {
   private HostNames() {}
 
   /**
-   * Refuses what is not written {@code host:port}.
+   * Refuses an address that is not written {@code host:port}.
    *
-   * @throws InvalidArgumentException naming it
+   * @throws InvalidArgumentException naming the address
    */
   public static void check(String address) {
     if (!ADDRESS.matcher(address).matches()) {
@@ -62,9 +62,9 @@ public final class HostNames extends NameResolverProvider {
   }
 
   /**
-   * The same for a replica that may move.
+   * The target for a replica that may move.
    *
-   * @param replica a name for it that nobody else in this process uses
+   * @param replica a name for the replica that no other code in this process uses
    */
   public static String target(String address, @Nullable String replica) {
     try {
@@ -74,7 +74,10 @@ public final class HostNames extends NameResolverProvider {
     }
   }
 
-  /** Lets the targets of a replica lead to another address, or to their own again if it is null. */
+  /**
+   * Lets the targets of a replica lead to another address, or to their own address again if it is
+   * null.
+   */
   public static void move(String replica, @Nullable String address) {
     if (address == null) {
       MOVED.remove(replica);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out that a channel to a peer is dead: its pings have no answer, while a new connection to
- * the same peer has. A peer that is away, paused or starved answers neither, and keeps its channel.
+ * the same peer answers. A peer that is away, paused or starved answers neither, and keeps its
+ * channel.
  *
  * <p>One thread at a time.
  */
@@ -25,12 +26,12 @@ public final class Keepalive {
    * network's thread. gRPC's own pings are 10 s apart at least, and replicas of 0.1 and 0.2 answer
    * more than one in five minutes by closing the connection (too_many_pings).
    *
-   * Time is counted in looks, so a pause of this process counts for nothing. On a slow line a ping
+   * Time is counted in polls, so a pause of this process counts for nothing. On a slow line a ping
    * waits behind large messages. So each verdict doubles the grace for the next channel, and prompt
    * answers take that back.
    */
 
-  /** The pause between two looks. */
+  /** The pause between two polls. */
   public static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long CONTROL_SECONDS = 4;
@@ -40,7 +41,7 @@ public final class Keepalive {
   private @Nullable ManagedChannel pinged;
   private CompletableFuture<Boolean> ping = new CompletableFuture<>();
   private @Nullable CompletableFuture<Boolean> control;
-  private int overdue; // looks since a new connection has answered
+  private int overdue; // polls since a new connection has answered
   private int grace = 1;
 
   /**
@@ -50,7 +51,7 @@ public final class Keepalive {
     this.dial = dial;
   }
 
-  /** Looks at the channel that is in use now; one that is idle stays so. Never blocks. */
+  /** Checks the channel that is in use now; an idle channel stays idle. Never blocks. */
   public boolean findsDead(ManagedChannel channel) {
     if (!channel.equals(pinged) || ping.isDone()) {
       pingAnew(channel);

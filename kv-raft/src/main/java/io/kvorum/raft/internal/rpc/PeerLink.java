@@ -50,7 +50,7 @@ final class PeerLink {
    */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /* Nobody may have asked since, and the peer may be back. */
+  /* A failure this old says nothing: no caller may have asked since, and the peer may be back. */
   private static final long OLD_NEWS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final String OTHER_HISTORY =
@@ -79,7 +79,7 @@ final class PeerLink {
    * @param timeoutMillis after which a request that has no answer ends the connection
    * @param probe a request that every living peer answers at once
    * @param silenceMillis after which a probe without an answer ends the connection; a peer that
-   *     owes answers is probed after a quarter of it
+   *     owes answers is probed after a quarter of this time
    */
   PeerLink(
       String peer,
@@ -115,7 +115,7 @@ final class PeerLink {
     volatile long heardNanos; // of an answer, or when the first one became due
 
     Connection() {
-      // What the quick stream answers is taken by the network's own thread.
+      // The network's own thread handles the answers of the quick stream.
       quick = open(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run));
       work = open(PeerProtocol.WORK);
     }
@@ -200,7 +200,7 @@ final class PeerLink {
     } catch (NeverSentException e) {
       return CompletableFuture.failedFuture(e);
     }
-    // A copy: a caller that gives up completes it, and the answer is still to be counted.
+    // A copy: a caller that gives up completes the copy, and the answer is still to be counted.
     return ask(connection, new Addressed(history, group, request), timeoutMillis).copy();
   }
 
@@ -216,7 +216,7 @@ final class PeerLink {
               if (Wire.isCurrent(answer)) {
                 return CompletableFuture.completedFuture(decode(answer));
               }
-              connection.isLegacy = true; // it could not read the request, and has done nothing
+              connection.isLegacy = true; // the peer could not read it, and did nothing
               return ask(connection, addressed, millis);
             });
   }
@@ -229,8 +229,8 @@ final class PeerLink {
   }
 
   /**
-   * Looks whether the connection has died without a word, as it does when a host loses its power or
-   * something on the way forgets it. To be called every now and then.
+   * Checks whether the connection has died silently, as it does when a host loses its power or a
+   * device on the path drops the connection. To be called every now and then.
    */
   void look() {
     Connection connection;
@@ -364,7 +364,7 @@ final class PeerLink {
         || find(error, SSLHandshakeException.class) != null;
   }
 
-  /* For people, and the same for the same trouble. */
+  /* The reason for people; equal errors give equal text. */
   private String reason(Throwable error) {
     CertificateException distrust = find(error, CertificateException.class);
     if (distrust != null) {

@@ -37,7 +37,7 @@ public final class PeerLinks implements AutoCloseable {
 
   private final Map<String, PeerLink> links = new ConcurrentHashMap<>();
   private final Map<String, PeerLink> shared; // by all groups of the node
-  private final @Nullable UUID group; // null: the first one of the node
+  private final @Nullable UUID group; // null: the first group of the node
   private final boolean borrowed; // the connections
   private volatile boolean closed;
   private volatile Supplier<@Nullable UUID> history = () -> null;
@@ -50,11 +50,11 @@ public final class PeerLinks implements AutoCloseable {
   private final Ticker ticker;
 
   /**
-   * Connections that notice within {@value #SILENCE_MILLIS} ms, and a quarter of that, that one has
-   * died without a word.
+   * Connections that notice within {@value #SILENCE_MILLIS} ms, plus a quarter of that, when they
+   * have died silently.
    *
    * @param self this replica, which gets no connection
-   * @param members tells the address of each member that the group has taken in since, by name
+   * @param members returns the address of each member that the group has added since, by name
    * @param dialling how connections begin
    * @param longestMessage of an answer, in bytes
    * @param timeout after which a request that has no answer ends its connection
@@ -120,18 +120,21 @@ public final class PeerLinks implements AutoCloseable {
     this.ticker = ticker;
   }
 
-  /** A connection to one replica of which nothing but the address is known; it is the name, too. */
+  /**
+   * A connection to one replica of which nothing but the address is known; the address also serves
+   * as the name.
+   */
   public static PeerLinks to(String address, Dialling dialling, int longestMessage) {
     return to(address, dialling, longestMessage, SHORT);
   }
 
-  /** The same, with the time after which a request has no answer. */
+  /** A connection to one address, with a timeout for requests. */
   public static PeerLinks to(
       String address, Dialling dialling, int longestMessage, Duration timeout) {
     return to(address, null, dialling, longestMessage, timeout);
   }
 
-  /** The same for any group of that node; null: its first one. */
+  /** A connection to any group of the node at an address; null: its first group. */
   public static PeerLinks to(
       String address,
       @Nullable UUID group,
@@ -154,7 +157,7 @@ public final class PeerLinks implements AutoCloseable {
   /**
    * The connections of a client, to the first group of the nodes.
    *
-   * @param nodes tells the address of each one that is known, by name
+   * @param nodes returns the address of each known node, by name
    */
   public static PeerLinks ofClient(
       Supplier<? extends Map<String, String>> nodes,
@@ -198,7 +201,9 @@ public final class PeerLinks implements AutoCloseable {
     history = ofNode;
   }
 
-  /** One that is secured as these are, to a replica of this group that is no member yet. */
+  /**
+   * A connection with the same security as these, to a replica of this group that is no member yet.
+   */
   public PeerLinks beyond(String address) {
     return to(address, group, dialling, longestMessage, SHORT);
   }
@@ -244,8 +249,8 @@ public final class PeerLinks implements AutoCloseable {
   /**
    * Asks a peer, by its name, or by its address before the group is known. The future fails with
    * {@link NeverSentException} when the peer has certainly not seen the request, with another
-   * exception when it may have. It may stay open until the timeout of the connection, so the caller
-   * keeps a deadline.
+   * exception when the peer may have. The future may stay open until the timeout of the connection,
+   * so the caller keeps a deadline.
    */
   public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
     if (closed) { // also where there was no connection yet
@@ -265,7 +270,10 @@ public final class PeerLinks implements AutoCloseable {
     return link.ask(history.get(), group, request);
   }
 
-  /** An object that is the same for as long as the connection to a peer is; empty without one. */
+  /**
+   * An object that stays the same for the life of the connection to a peer; empty without a
+   * connection.
+   */
   public Optional<Object> connectionTo(String peer) {
     return Optional.ofNullable(links.get(peer)).flatMap(PeerLink::openConnection);
   }
@@ -284,7 +292,7 @@ public final class PeerLinks implements AutoCloseable {
   public void look() {
     dialling.look();
     members.get().forEach(this::follow);
-    // Also those that only groups without a replica on this node use.
+    // Also the links that only groups without a replica on this node use.
     Stream.concat(links.values().stream(), shared.values().stream())
         .distinct()
         .forEach(PeerLink::look);
@@ -298,7 +306,7 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /** Fails what is under way, and what is asked from now on. */
+  /** Fails all pending and future requests. */
   @Override
   public void close() {
     closed = true;

@@ -20,10 +20,13 @@ final class PeerProtocol {
 
   static final String SERVICE = "io.kvorum.Peer";
 
-  /** For what is answered without a wait for a lock, a disk or a large message before it. */
+  /**
+   * For requests that are answered without a wait for a lock, a disk or a large message before
+   * them.
+   */
   static final MethodDescriptor<Envelope, Envelope> QUICK = method("Quick");
 
-  /** For parts of large values, so that no small message waits behind them. */
+  /** For blobs of large values, so that no small message waits behind them. */
   static final MethodDescriptor<Envelope, Envelope> BULK = method("Bulk");
 
   /** For everything else. */

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A stream to a peer on which requests and answers pass each other freely. Invariants: (1) every
- * future completes once the stream has ended; (2) once it has ended it stays so, and what is asked
- * then fails with its end. Thread-safe; never blocks on the network.
+ * future completes once the stream has ended; (2) once it has ended the stream stays ended, and
+ * later requests fail with the cause of its end. Thread-safe; never blocks on the network.
  */
 final class PeerStream {
 
@@ -30,7 +30,7 @@ final class PeerStream {
   private @Nullable Throwable end;
 
   /**
-   * @param whenEnded told once why the stream has ended; it must not wait
+   * @param whenEnded called once with the cause of the stream's end; it must not wait
    */
   PeerStream(ClientCall<Envelope, Envelope> call, Consumer<Throwable> whenEnded) {
     this.whenEnded = whenEnded;
@@ -70,7 +70,7 @@ final class PeerStream {
     CompletableFuture<ByteString> unused = open.remove(number);
   }
 
-  /** Fails what is under way with this, and what will be asked. */
+  /** Fails all pending and future requests with this cause. */
   void end(Throwable why) {
     List<CompletableFuture<ByteString>> left;
     synchronized (this) {

@@ -25,13 +25,16 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** Where other replicas ask this one: a service of the server that Raft listens with. */
+/**
+ * The endpoint at which other replicas ask this replica: a service of the server that Raft listens
+ * with.
+ */
 public final class RpcServer {
 
   /** The name of the service. */
   public static final String SERVICE = PeerProtocol.SERVICE;
 
-  /* Of each peer: one on its way while one is written. */
+  /* For each peer: one message is in transit while another is written. */
   private static final int BULK_MESSAGES = 2;
 
   private final BiFunction<ByteString, PeerIdentity, CompletableFuture<ByteString>> answers;
@@ -44,7 +47,7 @@ public final class RpcServer {
   /** Answers requests. Any thread, several at once; it must not block. */
   public interface Handler {
 
-    /** What this throws, or its future fails with, goes to the sender as a {@link Status}. */
+    /** An exception of this method or of its future goes to the sender as a {@link Status}. */
     CompletableFuture<PeerAnswer> answer(Addressed request, PeerIdentity sender);
   }
 
@@ -90,7 +93,7 @@ public final class RpcServer {
                 .build());
   }
 
-  /* Called by the network's own thread, without a change to one that may wait. */
+  /* Called by the network's own thread, without a switch to a thread that may wait. */
   private static final class QuickOnes implements ServerCallExecutorSupplier {
     @Override
     public <Q, A> @Nullable Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
@@ -113,10 +116,10 @@ public final class RpcServer {
 
   private StreamObserver<Envelope> opened(
       ServerCallStreamObserver<Envelope> out, PeerIdentity sender, boolean isBulk) {
-    // Once it is set, what is sent to a stream that is gone is dropped without an exception.
+    // Once this handler is set, a message to a stream that is gone is dropped without an exception.
     out.setOnCancelHandler(() -> {});
     if (isBulk) {
-      out.disableAutoRequest(); // the next one is taken when one is answered
+      out.disableAutoRequest(); // the next message is taken when one is answered
       out.request(BULK_MESSAGES);
     }
     return new StreamObserver<>() {
@@ -138,7 +141,7 @@ public final class RpcServer {
 
       @Override
       public void onError(Throwable error) {
-        // The asker is gone, and nobody waits for what is under way.
+        // The asker is gone, and no caller waits for the pending answers.
       }
 
       @Override

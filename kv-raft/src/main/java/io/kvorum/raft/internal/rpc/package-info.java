@@ -7,14 +7,14 @@
  * other freely:
  *
  * <ul>
- *   <li>{@code Quick}: term probes, read indexes and clocks. Nothing that it carries waits for a
- *       lock, a disk, or a large message before it, so the network's own threads answer, and take
- *       the answer. Every linearizable read pays for this way, and changes of threads were most of
- *       it.
+ *   <li>{@code Quick}: term probes, read indexes and clocks. No message of this stream waits for a
+ *       lock, a disk, or an earlier large message, so the network's own threads answer, and take
+ *       the answer. Every linearizable read pays for this way, and thread switches would be most of
+ *       the cost.
  *   <li>{@code Bulk}: blobs. The network gives way to the other streams after each frame, and the
  *       answering side takes two blobs at a time.
  *   <li>{@code Work}: everything else, on threads that may wait. The batches of leases use a second
- *       call of it, so that they wait behind no writes.
+ *       call of this stream, so that they wait behind no writes.
  * </ul>
  *
  * <pre>

@@ -24,14 +24,14 @@ public final class Activity {
     this.begin = ticker.nanos();
   }
 
-  /** Something is being done. Costs next to nothing, however often it is called. */
+  /** Records activity. Costs next to nothing, however often it is called. */
   public void seen() {
     if (!seen) {
       seen = true;
     }
   }
 
-  /** Whether something was done in this moment or the one before. */
+  /** Whether something was done in this moment or the previous moment. */
   public synchronized boolean isBusy() {
     long now = ticker.nanos();
     if (now - begin > MOMENT_NANOS) {

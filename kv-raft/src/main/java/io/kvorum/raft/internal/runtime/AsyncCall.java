@@ -10,15 +10,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Whoever completes a future runs what hangs on it. A thread of the library
- * must not do that: user code may wait there for another call, which that very thread is to answer.
- * So there are two futures. The answer is completed by the library, and nothing of a user hangs on
- * it. This one is completed after it, by a thread for user code, and runs the dependents. Who only
- * waits or looks is served by the answer, so a waiting callback needs no further thread, however
- * many of them wait.
+ * Implementation notes. The thread that completes a future runs its dependents. A thread of the
+ * library must not do that: user code may wait there for another call, which that very thread is to
+ * answer. So there are two futures. The answer is completed by the library, and has no dependents
+ * of a user. This future is completed after the answer, by a thread for user code, and runs the
+ * dependents. A caller that only waits or polls is served by the answer, so a waiting callback
+ * needs no further thread, however many of them wait.
  */
 
-/** What an asynchronous call returns. */
+/** The future that an asynchronous call returns. */
 final class AsyncCall<T extends @Nullable Object> extends CompletableFuture<T> {
 
   private final CompletableFuture<T> answer;
@@ -28,7 +28,7 @@ final class AsyncCall<T extends @Nullable Object> extends CompletableFuture<T> {
   }
 
   /**
-   * @param answer handed to nobody else, and certain to complete
+   * @param answer handed to no other code, and certain to complete
    * @param users where the dependents run
    */
   static <T extends @Nullable Object> CompletableFuture<T> of(

@@ -6,7 +6,8 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Exponential backoff with jitter: the bound doubles with each retry, and a delay is drawn from its
- * upper half, so that callers that have met do not meet again. Immutable; the caller counts.
+ * upper half, so that callers that have collided do not collide again. Immutable; the caller
+ * counts.
  */
 public final class Backoff {
 
@@ -18,12 +19,12 @@ public final class Backoff {
     this.longestNanos = longestNanos;
   }
 
-  /** With the bound of the first delay, and that of all. */
+  /** A backoff with these bounds for the first delay and for the longest delay. */
   public static Backoff ofMillis(long first, long longest) {
     return new Backoff(Duration.ofMillis(first).toNanos(), Duration.ofMillis(longest).toNanos());
   }
 
-  /** The delay before the next attempt, after so many retries. */
+  /** The delay before the next attempt, after the given number of retries. */
   public long nanos(int retries) {
     boolean overflows = retries >= Long.numberOfLeadingZeros(firstNanos) - 1;
     long bound = overflows ? longestNanos : Math.min(firstNanos << retries, longestNanos);

@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads of a node's asynchronous calls. A few read the store and never run code of a user.
- * Others run nothing else, so user code that waits or is slow holds up no call of somebody else.
+ * The threads of a node's asynchronous calls. A few threads read the store and never run code of a
+ * user. The other threads run only user code, so user code that waits or is slow holds up no other
+ * call.
  */
 public final class CallThreads implements UserCode {
 
@@ -50,7 +51,7 @@ public final class CallThreads implements UserCode {
 
   /**
    * Ends many calls, and hands their dependents over afterwards, all at once. One by one, each
-   * would wake a thread that has just run the one before.
+   * hand-over would wake a thread that has just run the previous dependent.
    */
   public static void together(Runnable ending) {
     if (GATHERED.get() != null) {
@@ -112,8 +113,8 @@ public final class CallThreads implements UserCode {
   /**
    * Runs code of a user that a call needs to go on.
    *
-   * @return what it returns; UnavailableException if it has not begun before the deadline, because
-   *     all threads are held up, and then it never does
+   * @return the code's result; UnavailableException if the code has not begun before the deadline,
+   *     because all threads are held up, and then the code never runs
    */
   @Override
   public <T extends @Nullable Object> CompletableFuture<T> run(
@@ -150,7 +151,7 @@ public final class CallThreads implements UserCode {
   }
 
   /**
-   * Ends the threads when what was handed to them has run.
+   * Ends the threads when their tasks have run.
    *
    * @return false if some still run when the time has passed
    */

@@ -30,7 +30,7 @@ public final class CallerThread implements UserCode {
     steps.add(
         () -> {
           CompletableFuture<T> unused =
-              code.get() // what it throws is thrown at the caller as it is
+              code.get() // its exception reaches the caller unchanged
                   .whenComplete(
                       (value, error) -> {
                         boolean first =
@@ -49,8 +49,8 @@ public final class CallerThread implements UserCode {
   }
 
   /**
-   * Runs in the calling thread what the call hands to it, and waits until the call has ended.
-   * Throws as {@link Waiting#until}, and what the code of the user throws.
+   * Runs in the calling thread the tasks that the call submits, and waits until the call has ended.
+   * Throws as {@link Waiting#until}, and passes on the exceptions of the user's code.
    */
   public <T> T await(
       CompletableFuture<T> call,

@@ -5,7 +5,7 @@ import io.kvorum.api.DiskError;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 
-/** Looks through the exceptions in which a future wraps the failure of another one. */
+/** Looks through the exceptions in which a future wraps the failure of another future. */
 public final class CompletionCause {
 
   /** The reason when the time was over. */
@@ -13,7 +13,7 @@ public final class CompletionCause {
 
   private CompletionCause() {}
 
-  /** What the first of the futures has failed with. */
+  /** The exception with which the first future of a chain has failed. */
   public static Throwable of(Throwable error) {
     Throwable cause = error;
     while (cause instanceof CompletionException && cause.getCause() != null) {

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The moment at which a call ends, whatever has become of it.
+ * The moment at which a call ends, regardless of its progress.
  *
  * @param timeoutNanos how long the call may take in all
  */
@@ -25,13 +25,13 @@ public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
     return after(timeout, Ticker.SYSTEM);
   }
 
-  /** The same on another clock. */
+  /** The deadline of a call that begins now, on another clock. */
   public static Deadline after(Duration timeout, Ticker ticker) {
     checkTimeout(timeout, "timeout");
     return ofNanos(timeout.toNanos(), ticker);
   }
 
-  /** One that has passed. */
+  /** A deadline that has passed. */
   public static Deadline passed() {
     return ofNanos(0, Ticker.SYSTEM);
   }
@@ -41,8 +41,8 @@ public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
   }
 
   /**
-   * That of a later step, from now on. What a call has opened lives longer than the call; each step
-   * of it may take as long as the call.
+   * The deadline of a later step, counted from now. A resource that a call has opened lives longer
+   * than the call; each of its steps may take as long as the call.
    */
   public Deadline anew() {
     return ofNanos(timeoutNanos, ticker);
@@ -57,22 +57,22 @@ public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
     }
   }
 
-  /** Nanoseconds left; 0 when it has passed. */
+  /** Nanoseconds left; 0 when the deadline has passed. */
   public long remainingNanos() {
     return Math.max(0, nanoTime - ticker.nanos());
   }
 
-  /** Milliseconds left, rounded up; 0 when it has passed. */
+  /** Milliseconds left, rounded up; 0 when the deadline has passed. */
   public long remainingMillis() {
     return (remainingNanos() + 999_999) / 1_000_000;
   }
 
-  /** Whether it has passed. */
+  /** Whether the deadline has passed. */
   public boolean hasPassed() {
     return remainingNanos() == 0;
   }
 
-  /** This one, or the moment that many milliseconds from now if that comes first. */
+  /** This deadline, or the moment that many milliseconds from now if that comes first. */
   public Deadline atMost(long millis) {
     long other = ticker.nanos() + TimeUnit.MILLISECONDS.toNanos(millis);
     return other - nanoTime < 0 ? new Deadline(other, timeoutNanos, ticker) : this;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OpenCalls<T extends OpenCalls.Call> {
 
-  /** A sweep looks at all calls, so deadlines that follow each other closely share one. */
+  /** A sweep checks all calls, so deadlines that follow each other closely share a sweep. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /** A call is its own link in the list, and is added once. */
@@ -27,7 +27,10 @@ public final class OpenCalls<T extends OpenCalls.Call> {
     @Nullable Call next;
     long due;
 
-    /** Its time has passed, and it is removed. On the scheduler; must not block. */
+    /**
+     * Called when the call's time has passed and the call is removed. On the scheduler; must not
+     * block.
+     */
     protected abstract void expire();
   }
 
@@ -42,7 +45,7 @@ public final class OpenCalls<T extends OpenCalls.Call> {
     this.scheduler = scheduler;
   }
 
-  /** Adds a call that expires after so long, unless it is removed before. */
+  /** Adds a call that expires after the given time, unless it is removed before. */
   public synchronized void add(T call, long nanos) {
     call.due = scheduler.ticker().nanos() + nanos;
     call.next = newest;

@@ -5,9 +5,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decides whether exchanges with other replicas should overlap. They should while waiting is their
- * cost: then they take about as long as the quickest one did, however many are under way. When the
- * processor is the cost they queue and take longer, and fewer, larger ones do more. TCP Vegas tells
- * a long line from a full one in the same way.
+ * cost: then they take about as long as the quickest exchange did, however many are under way. When
+ * the processor is the cost they queue and take longer, and fewer, larger exchanges do more. TCP
+ * Vegas tells a high-latency link from a congested link in the same way.
  *
  * <p>A log is fsynced by one thread. An entry that comes during an fsync waits for it, here and at
  * each follower. So exchanges are at least as far apart as that serial part of them takes.
@@ -16,10 +16,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Pacing {
 
-  /** In the place of a spacing: the next exchange waits for one that is under way. */
+  /** In the place of a spacing: the next exchange waits for an exchange that is under way. */
   public static final long NO_OVERLAP = Long.MAX_VALUE;
 
-  /** So many are under way at most. */
+  /** The most exchanges in flight. */
   public static final int MOST = 16;
 
   /** A call waits for half a spacing on average, a sixteenth of an exchange. */
@@ -30,12 +30,14 @@ public final class Pacing {
 
   private static final long SHORTEST_SPACING_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  /** Exchanges queue when they take so much longer than the quickest, and its serial part more. */
+  /**
+   * Exchanges queue when they take longer than the quickest by this factor, plus its serial part.
+   */
   private static final double SLOWEST = 1.5;
 
   private static final int SAMPLES = 8;
 
-  /** After about so many exchanges a serial part that has become longer is believed. */
+  /** After about this many exchanges a serial part that has become longer is believed. */
   private static final int FORGOTTEN = 32;
 
   /** The quickest exchange is forgotten after one or two such periods. */
@@ -51,7 +53,7 @@ public final class Pacing {
   /**
    * An exchange has succeeded.
    *
-   * @param serialNanos the part of its time that it can share with no other one
+   * @param serialNanos the part of its time that it can share with no other exchange
    */
   public void ended(long began, long now, long serialNanos) {
     long took = now - began;
@@ -63,14 +65,18 @@ public final class Pacing {
     quickest = Math.min(quickest, took);
     samples = Math.min(samples + 1, SAMPLES);
     average += (took - average) / samples;
-    // It follows a shorter one at once: most of a long one is the wait for the one before it.
+    // The estimate follows a shorter sample at once: most of a long sample is the wait for the
+    // previous exchange.
     serial =
         samples == 1
             ? serialNanos
             : Math.min(serialNanos, serial + (serialNanos - serial) / FORGOTTEN);
   }
 
-  /** How long after the last exchange the next one may begin beside it, or {@link #NO_OVERLAP}. */
+  /**
+   * How long after the last exchange the next exchange may begin in parallel, or {@link
+   * #NO_OVERLAP}.
+   */
   public long spacingNanos() {
     long least = Math.min(quickest, quickestBefore);
     return samples < SAMPLES

@@ -120,7 +120,8 @@ public final class Scheduler implements AutoCloseable {
   /**
    * Runs the next attempt of a call after its backoff.
    *
-   * @return false if there is none: the deadline would pass first, or this scheduler is closed
+   * @return false if there is no next attempt: the deadline would pass first, or this scheduler is
+   *     closed
    */
   public boolean retry(Backoff backoff, int retries, Deadline deadline, Runnable attempt) {
     long nanos = backoff.nanos(retries);

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Whether a replica takes calls. It ends once: by a failure, the first of which is kept, or because
- * its owner closes it. Thread-safe.
+ * Whether a replica takes calls. Serving ends once: by a failure, the first of which is kept, or
+ * because its owner closes it. Thread-safe.
  */
 public final class Serving {
 
@@ -27,7 +27,7 @@ public final class Serving {
     this.activity = activity;
   }
 
-  /** Refuses a call on a replica that has failed or is closed, and counts it as one of a user. */
+  /** Refuses a call on a replica that has failed or is closed, and counts it as a user's call. */
   public void check() {
     seen();
     checkQuietly();
@@ -40,7 +40,7 @@ public final class Serving {
     }
   }
 
-  /** Something is done for users here, without a call. */
+  /** Records work for users that is done without a call. */
   public void seen() {
     activity.seen();
   }
@@ -55,7 +55,7 @@ public final class Serving {
     return Optional.ofNullable(failure.get());
   }
 
-  /** Begins closing; true for the first who does. */
+  /** Begins closing; true for the first caller. */
   public boolean close() {
     return closing.compareAndSet(false, true);
   }
@@ -64,7 +64,10 @@ public final class Serving {
     return closing.get();
   }
 
-  /** What a call gets that is not served: a new one each, as it carries the caller's stack. */
+  /**
+   * The exception for a call that is not served: a new instance each time, as it carries the
+   * caller's stack.
+   */
   public KvException refusal() {
     Throwable cause = failure.get();
     return cause == null
@@ -73,7 +76,7 @@ public final class Serving {
             "replica " + replica + " has stopped because of a failure: " + cause, cause);
   }
 
-  /** What a call on a closed replica gets. */
+  /** The exception for a call on a closed replica. */
   static KvException closed(String replica) {
     return new UnavailableException("replica " + replica + " is closed", null);
   }

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TaskFailures {
 
-  /** Of the threads that no scheduler owns. */
+  /** For the threads that no scheduler owns. */
   static final TaskFailures ALL = new TaskFailures(Ticker.SYSTEM);
 
   private static final Logger LOG = LoggerFactory.getLogger(TaskFailures.class);

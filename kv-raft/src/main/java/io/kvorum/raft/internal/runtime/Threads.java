@@ -40,7 +40,7 @@ public final class Threads {
     create(name, task).start();
   }
 
-  /** Up to so many threads for tasks that may block. Idle ones end. */
+  /** Up to the given number of threads for tasks that may block. Idle threads end. */
   public static ExecutorService pool(String name, int threads) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
@@ -55,9 +55,9 @@ public final class Threads {
   }
 
   /**
-   * Runs work in a new thread, waits for its end, and returns or throws what it does. An interrupt
-   * of the calling thread does not reach the work; the flag is set afterwards. Threads that Ratis
-   * starts from there are daemons, too.
+   * Runs work in a new thread, waits for its end, and passes on its result or exception. An
+   * interrupt of the calling thread does not reach the work; the flag is set afterwards. Threads
+   * that Ratis starts from there are daemons, too.
    */
   public static <T> T call(String name, Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -86,19 +86,19 @@ public final class Threads {
     throw (RuntimeException) thrown;
   }
 
-  /** Sleeps for up to so long; an interrupt ends the sleep and stays set. */
+  /** Sleeps for up to the given time; an interrupt ends the sleep and stays set. */
   public static void park(long nanos) {
     LockSupport.parkNanos(nanos);
   }
 
-  /** Sleeps so long. */
+  /** Sleeps for the given time. */
   public static void sleep(long millis) throws InterruptedException {
     Thread.sleep(millis);
   }
 
   /**
    * Logs the failure of a step after which the loop of this thread goes on. That a replica is away,
-   * or a group has closed meanwhile, is no news.
+   * or a group has closed meanwhile, is not worth reporting.
    */
   public static void report(Exception failure) {
     if (failure instanceof IOException

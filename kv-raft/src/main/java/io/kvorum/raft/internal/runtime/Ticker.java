@@ -8,7 +8,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** The clock of the runtime. A test of retries or timeouts gives a {@link Scheduler} its own. */
+/**
+ * The clock of the runtime. A test of retries or timeouts gives a {@link Scheduler} its own clock.
+ */
 public interface Ticker {
 
   /** The clocks of this host. */
@@ -49,7 +51,7 @@ public interface Ticker {
   /** Milliseconds since 1970; may jump. */
   long epochMillis();
 
-  /** The same as an instant. */
+  /** The epoch time as an instant. */
   default Instant now() {
     return Instant.ofEpochMilli(epochMillis());
   }
@@ -60,10 +62,10 @@ public interface Ticker {
    */
   <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, long time, TimeUnit unit);
 
-  /** The same, but the timeout completes the future with a value. */
+  /** Like {@link #orTimeout}, but the timeout completes the future with a value. */
   <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
       CompletableFuture<T> future, T value, long time, TimeUnit unit);
 
-  /** Sleeps for up to so long; an interrupt ends the sleep and stays set. */
+  /** Sleeps for up to the given time; an interrupt ends the sleep and stays set. */
   void park(long nanos);
 }

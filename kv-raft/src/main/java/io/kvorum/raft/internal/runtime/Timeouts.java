@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timer of {@link Ticker#SYSTEM}. Its thread ends when it is idle. That of CompletableFuture
- * never ends, and keeps the class loader of its first caller, so a server could not unload an
- * application.
+ * The timer of {@link Ticker#SYSTEM}. Its thread ends when it is idle. The timer thread of
+ * CompletableFuture never ends, and keeps the class loader of its first caller, so a server could
+ * not unload an application.
  */
 final class Timeouts {
 

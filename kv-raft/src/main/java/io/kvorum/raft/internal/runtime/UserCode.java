@@ -5,7 +5,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Where the code of a user runs that a call needs to go on: its own thread, or one of the node. */
+/**
+ * The place that runs the user code which a call needs to go on: the caller's own thread, or a
+ * thread of the node.
+ */
 public interface UserCode {
 
   /** Runs the code; completes as its future does, and fails with what the code throws. */

@@ -13,23 +13,24 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /*
- * Implementation notes. While tasks are queued a look is taken every few milliseconds. The pool is
- * held up when its threads have taken less than one task each since the last look, although what was
- * queued then is not all taken. Threads that compute are no reason for more of them, so only a
- * bounded number may be runnable. That state is also the one of a thread in a native call that
- * waits, so the bound is far above the number of processors.
+ * Implementation notes. While tasks are queued the pool is polled every few milliseconds. The pool
+ * is held up when its threads have taken less than one task each since the last poll, although some
+ * tasks that were queued then still wait. Threads that compute are no reason for more of them, so
+ * only a bounded number may be runnable. A thread that waits in a native call counts as runnable
+ * too, so the bound is far above the number of processors.
  *
- * Idle threads take their tasks in turn, so a few tasks a second would keep hundreds of them. Those
- * that are too many end as soon as nothing is queued.
+ * Idle threads take their tasks in turn, so a few tasks a second would keep hundreds of them.
+ * Surplus threads end as soon as nothing is queued.
  *
- * A pool of cached threads would start one for each task of a burst, a pool of a fixed size is dead
- * as soon as each of its threads waits for a task that is still in the queue.
+ * A pool of cached threads would start a thread for each task of a burst, a pool of a fixed size is
+ * dead as soon as each of its threads waits for a task that is still in the queue.
  */
 
 /**
- * The threads on which code of users runs: what hangs on the futures of asynchronous calls, the
- * bodies of asynchronous transactions, the subscribers of watches. A few serve all of it while it
- * is quick. When it waits or is slow, more are started, up to a bound; they end when they are idle.
+ * The threads on which code of users runs: the dependents of the futures of asynchronous calls, the
+ * bodies of asynchronous transactions, the subscribers of watches. A few threads serve all this
+ * code while it is quick. When the code waits or is slow, more threads are started, up to a bound;
+ * they end when they are idle.
  */
 public final class UserThreads extends ThreadPoolExecutor {
 
@@ -66,7 +67,7 @@ public final class UserThreads extends ThreadPoolExecutor {
     this.threads = threads;
   }
 
-  /** Whether this is called by one of them. */
+  /** Whether this is called by one of these threads. */
   public boolean isOwn() {
     return threads.contains(Thread.currentThread());
   }
@@ -82,7 +83,7 @@ public final class UserThreads extends ThreadPoolExecutor {
   /**
    * Queues tasks in one step, so that the threads are woken once for all of them.
    *
-   * @return those that are not run, because the pool has ended
+   * @return the tasks that are not run, because the pool has ended
    */
   List<Runnable> executeAll(List<Runnable> tasks) {
     List<Runnable> first = tasks.subList(0, tasks.size() - 1);
@@ -139,7 +140,7 @@ public final class UserThreads extends ThreadPoolExecutor {
       setMaximumPoolSize(most);
       setCorePoolSize(size);
     } catch (OutOfMemoryError e) {
-      // The process may have no more threads. Those that are there go on.
+      // The process may have no more threads. The existing threads go on.
     } finally {
       setCorePoolSize(few);
     }

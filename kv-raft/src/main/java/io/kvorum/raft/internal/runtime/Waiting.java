@@ -20,8 +20,8 @@ public final class Waiting {
   private Waiting() {}
 
   /**
-   * Waits for the future until a little after the deadline. What the future fails with is thrown
-   * with the caller's stack.
+   * Waits for the future until a little after the deadline. The future's exception is thrown with
+   * the caller's stack.
    *
    * @param late makes the exception for a wait that was interrupted or outlived its deadline
    */
@@ -69,16 +69,16 @@ public final class Waiting {
   }
 
   /**
-   * Waits so long.
+   * Waits for the given time.
    *
-   * @param when what an interruption is explained with
+   * @param when the context for the message of an interruption
    * @throws UnavailableException if the thread is interrupted
    */
   public static void pause(long nanos, String when) {
     pause(Ticker.SYSTEM, nanos, when);
   }
 
-  /** The same by another clock, such as that of a deadline. */
+  /** Waits by another clock, such as that of a deadline. */
   public static void pause(Ticker ticker, long nanos, String when) {
     long end = ticker.nanos() + nanos;
     while (end - ticker.nanos() > 0) {

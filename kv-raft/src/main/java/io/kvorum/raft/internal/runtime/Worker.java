@@ -20,12 +20,12 @@ public final class Worker implements AutoCloseable {
     this.thread = Threads.create(name, loop);
   }
 
-  /** Starts the thread; once. */
+  /** Starts the thread; call once. */
   public void start() {
     thread.start();
   }
 
-  /** Pauses the loop for so long, or until it is asked to stop. */
+  /** Pauses the loop for the given time, or until it is asked to stop. */
   public void rest(long time, TimeUnit unit) {
     try {
       boolean unused = stopping.await(time, unit);

@@ -15,11 +15,12 @@ import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Decides who may ask a group what. Every node may ask everything, whether or not it has a replica.
- * Anybody else needs a right of the access rule. Without TLS nothing is checked.
+ * Decides which sender may make which request to a group. Every node may ask everything, whether or
+ * not it has a replica. Any other sender needs a right of the access rule. Without TLS nothing is
+ * checked.
  *
  * @param members knows the members of the group
- * @param nodes knows those of the first group
+ * @param nodes knows the members of the first group
  */
 record Authorization(Identities members, Identities nodes) {
 
@@ -40,7 +41,7 @@ record Authorization(Identities members, Identities nodes) {
     return members.denial(request, granted);
   }
 
-  /* Has the other nodes asked if it is none, because it may be a new one. */
+  /* Has the other nodes asked if the sender is no known node, because it may be a new node. */
   private boolean isNode(PeerIdentity sender) {
     return nodes.whyNoMember(sender).isEmpty();
   }
@@ -107,7 +108,7 @@ record Authorization(Identities members, Identities nodes) {
     if (request instanceof Request.Once once) {
       return sender.may(Right.WRITE) && maySubmit(once.request(), sender);
     } else if (request instanceof Request.Clock clock) {
-      // A read or a watch of several groups lets the time of a quiet one pass. A reader names no
+      // A read or a watch of several groups lets the time of a quiet group pass. A reader names no
       // time: it has a member follow, which asks the other groups first.
       return sender.may(Right.WRITE)
           ? clock.kind() == Request.Clock.Kind.OWN || clock.kind() == Request.Clock.Kind.FOLLOW

@@ -38,7 +38,7 @@ public final class Dispatcher {
    * Without handlers.
    *
    * @param members knows the members of the group
-   * @param nodes knows those of the first group
+   * @param nodes knows the members of the first group
    */
   public Dispatcher(Identities members, Identities nodes) {
     this.authorization = new Authorization(members, nodes);
@@ -51,7 +51,7 @@ public final class Dispatcher {
     handlers.put(kind, (request, sender) -> handler.apply(kind.cast(request)));
   }
 
-  /** The same for one that is answered from memory. */
+  /** Sets the handler of a request that is answered from memory. */
   public <R extends PeerRequest> void atOnce(
       Class<R> kind, BiFunction<R, PeerIdentity, PeerAnswer> handler) {
     handlers.put(
@@ -66,7 +66,7 @@ public final class Dispatcher {
     calls.put(kind, handler);
   }
 
-  /** The same for one that may block, and so runs on these threads. */
+  /** Sets a handler that may block, and so runs on these threads. */
   public void onCall(
       CallProto.KindCase kind, Executor threads, Function<CallProto, ResultProto.Builder> handler) {
     onCall(kind, call -> CompletableFuture.supplyAsync(() -> handler.apply(call).build(), threads));
@@ -105,7 +105,7 @@ public final class Dispatcher {
     return handler.apply(call).thenApply(result -> new PeerAnswer.Result(marks.apply(result)));
   }
 
-  /** The deadline of a request whose sender waits so long. */
+  /** The deadline of a request whose sender waits for the given time. */
   public static Deadline deadline(long millis) {
     return Deadline.after(Duration.ofMillis(Math.max(1, Math.min(millis, LONGEST_TIMEOUT_MILLIS))));
   }

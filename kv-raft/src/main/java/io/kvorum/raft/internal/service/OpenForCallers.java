@@ -17,8 +17,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * What is kept open for callers, by number. A caller that is gone cannot close anything, so what
- * nobody has used for a while is closed. Thread-safe.
+ * The resources that are kept open for callers, by number. A caller that is gone cannot close
+ * anything, so a resource that was not used for a while is closed. Thread-safe.
  */
 final class OpenForCallers implements AutoCloseable {
 
@@ -26,7 +26,7 @@ final class OpenForCallers implements AutoCloseable {
   private static final int MOST = 64;
   private static final Duration RETRY_AFTER = Duration.ofSeconds(10);
 
-  /** Something open. It is used and closed by who has the lock. */
+  /** An open resource. Only the holder of its lock uses or closes it. */
   private final class Item {
     final AutoCloseable resource;
     final ReentrantLock lock = new ReentrantLock();
@@ -64,7 +64,7 @@ final class OpenForCallers implements AutoCloseable {
     scheduler.every(Math.min(LOOK_NANOS, idleNanos), this::closeIdle);
   }
 
-  /** Keeps something open; its number. */
+  /** Keeps a resource open, and returns its number. */
   long add(Supplier<? extends AutoCloseable> opening) {
     if (items.size() >= MOST) {
       throw new OverloadedException(
@@ -75,12 +75,12 @@ final class OpenForCallers implements AutoCloseable {
     return number;
   }
 
-  /** What is done with something that is open. */
+  /** An action on an open resource. */
   interface Use<T, R> {
     R with(T resource) throws IOException;
   }
 
-  /** Uses something; nobody else does meanwhile, and it is not closed. */
+  /** Uses a resource exclusively; the resource is not closed meanwhile. */
   <T, R> R use(long number, Class<T> type, Use<T, R> use) {
     Item item = items.get(number);
     if (item == null || !type.isInstance(item.resource)) {

@@ -47,9 +47,9 @@ public final class OperatorCalls implements AutoCloseable {
   private final OpenForCallers copies;
 
   /**
-   * Of one replica.
+   * Creates the handlers of one replica.
    *
-   * @param status what is to be told of it, by name
+   * @param status the replica's status facts, by name
    */
   public OperatorCalls(
       ReplicatedKv kv,
@@ -67,7 +67,7 @@ public final class OperatorCalls implements AutoCloseable {
   /**
    * Adds its handlers.
    *
-   * @param reads has the other things that callers keep open
+   * @param reads has the other resources that callers keep open
    * @param threads may wait for long
    */
   public void register(Dispatcher dispatcher, ReadCalls reads, Executor threads) {
@@ -207,7 +207,7 @@ public final class OperatorCalls implements AutoCloseable {
     return problem == null ? result : result.setText(DiskError.reason(problem));
   }
 
-  /** Closes what callers have open. */
+  /** Closes the resources that callers have open. */
   @Override
   public void close() {
     copies.close();

@@ -45,7 +45,7 @@ public final class ReadCalls implements AutoCloseable {
   private static final long LONGEST_WAIT_MILLIS = 3_000;
   private static final Duration IDLE = Duration.ofMinutes(1);
 
-  /** So many pages of commits outside of its range end a page of events. */
+  /** This many pages of commits outside of its range end a page of events. */
   private static final int MOST_FRUITLESS = 64;
 
   private final StoreReader store;
@@ -56,7 +56,7 @@ public final class ReadCalls implements AutoCloseable {
   private final OpenForCallers cursors;
 
   /**
-   * Of one replica.
+   * Creates the handlers of one replica.
    *
    * @param timestamps throws if the replica cannot answer now
    * @param threads read the store; they must never wait for another node, or two nodes could wait
@@ -104,7 +104,7 @@ public final class ReadCalls implements AutoCloseable {
         call -> cursors.use(call.getNext(), Pages.class, pages -> pages.next(PAGE_ENTRIES)));
   }
 
-  /** Closes a cursor, if the handle is that of one. May block. */
+  /** Closes a cursor, if the handle belongs to a cursor. May block. */
   void close(long handle) {
     cursors.close(handle);
   }
@@ -284,7 +284,7 @@ public final class ReadCalls implements AutoCloseable {
     }
   }
 
-  /* An event that would make a page too long begins the next one. */
+  /* An event that would make a page too long begins the next page. */
   private ResultProto.Builder events(ReadProto read, long ts) {
     CommitReader reader =
         commits.open(

@@ -18,15 +18,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spreads the leaders of the groups over the nodes, and the keys over the groups. A key weighs what
- * it has of all bytes, and what it had of the latest writes. One thread, which waits.
+ * Spreads the leaders of the groups over the nodes, and the keys over the groups. A key's weight is
+ * its share of all bytes and its share of the latest writes. One thread, which waits.
  */
 final class Balancing {
 
-  /** What two groups may differ by, of the part that each should have. */
+  /** How much two groups may differ, as a fraction of the share that each should have. */
   private static final double TOLERANCE = 0.2;
 
-  /** So few writes in a second are no load for which keys should move. */
+  /** This few writes in a second are no load for which keys should move. */
   private static final double QUIET = 100;
 
   private final GroupClient first;
@@ -55,9 +55,9 @@ final class Balancing {
   }
 
   /**
-   * Does what can be done.
+   * Balances as far as possible.
    *
-   * @throws UnavailableException if that is not all; it says what is missing
+   * @throws UnavailableException if the balancing is incomplete; the message says what is missing
    */
   void run() {
     LeaderBalancer leaders = new LeaderBalancer(deadline);
@@ -84,7 +84,7 @@ final class Balancing {
         && !(shard.name().equals(Sharding.FIRST) && held(shard).isEmpty());
   }
 
-  /** What a group has to bear. */
+  /** The load of a group. */
   private static final class Load {
     final Shard shard;
     final long bytes;
@@ -147,7 +147,7 @@ final class Balancing {
         .toList();
   }
 
-  /* Of the last range that has one of about this weight. */
+  /* A tail of about this weight, from the last range that has such a tail. */
   private @Nullable Tail tail(Shard shard, double wanted) {
     List<KeyRange> ranges = new ArrayList<>(held(shard));
     Collections.reverse(ranges);

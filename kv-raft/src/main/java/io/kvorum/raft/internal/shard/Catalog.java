@@ -35,8 +35,8 @@ final class Catalog {
   private volatile @Nullable RouteTable known;
 
   /**
-   * @param first the group that holds it
-   * @param copy null for a client, which keeps none
+   * @param first the group that holds the catalog
+   * @param copy null for a client, which keeps no copy
    * @param threads write the copy
    */
   Catalog(GroupClient first, @Nullable RouteCopy copy, Executor threads) {
@@ -59,7 +59,7 @@ final class Catalog {
   }
 
   /**
-   * Takes over what the first group holds, as far as it can be read here; a client waits for that.
+   * Loads the catalog from the first group, as far as it can be read here; a client waits for that.
    */
   Optional<RouteTable> load() {
     return load(first.store());
@@ -79,8 +79,8 @@ final class Catalog {
   }
 
   /**
-   * A version above this one, or else the newest. The first group needs no majority if the replica
-   * that is asked has one.
+   * A version above the given version, or else the newest. The first group needs no majority if the
+   * replica that is asked has such a version.
    */
   CompletableFuture<Optional<RouteTable>> above(long version, Deadline deadline) {
     CompletableFuture<Optional<RouteTable>> near =
@@ -102,13 +102,13 @@ final class Catalog {
         .thenApplyAsync(applied -> load(), first.isLocal() ? Runnable::run : threads);
   }
 
-  /** The same, waited for. */
+  /** Waits for the newest version. */
   Optional<RouteTable> awaitNewest(Deadline deadline) {
     return Waiting.until(deadline, newest(deadline), UnavailableException::new);
   }
 
   /**
-   * The same where there must be one.
+   * Waits for the newest version, which must exist.
    *
    * @throws UnavailableException if there is none
    */
@@ -118,10 +118,10 @@ final class Catalog {
   }
 
   /**
-   * Changes the newest version, whatever others change meanwhile.
+   * Changes the newest version, in spite of concurrent changes.
    *
    * @param change may run again; it returns its argument to change nothing
-   * @return the version that it was last given
+   * @return the version that {@code change} was last given
    */
   RouteTable change(UnaryOperator<RouteTable> change, Deadline deadline) {
     while (true) {
@@ -139,10 +139,10 @@ final class Catalog {
   }
 
   /**
-   * Replaces a version by the next one.
+   * Replaces a version by the next version.
    *
-   * @return the next one
-   * @throws ConflictException if somebody else has replaced it
+   * @return the next version
+   * @throws ConflictException if another caller has replaced the version
    */
   RouteTable replace(RouteTable next, Deadline deadline) {
     store(new Request.Routes(next.version(), RouteFormat.encode(next)), deadline);

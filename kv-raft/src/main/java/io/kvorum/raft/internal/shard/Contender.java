@@ -28,13 +28,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Turns order the calls on one key, and cost no entry. They do not help a call
- * that loses on one key after the other, or meets the shared locks of ever new readers. So a call that
- * has lost a few runs reserves its keys in each group, and then waits only for older calls and for the
- * locks that stand already. Such a call takes no turn: the holder of the turn would wait for it.
+ * Implementation notes. Turns order the calls on one key, and cost no entry. They do not help a
+ * call that loses on one key after the other, or meets the shared locks of ever new readers. So a
+ * call that has lost a few runs reserves its keys in each group, and then waits only for older
+ * calls and for the locks that exist already. Such a call takes no turn: the holder of the turn
+ * would wait for it.
  *
  * A refusal by a reservation is no loss. Only the older calls can cause it, which end, and if it
- * counted, each call that reserves would make further ones.
+ * counted, each call that reserves would make further calls reserve.
  *
  * The age is a timestamp of the groups, so the clock of the caller's host does not count.
  */
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 /** Commits the runs of one call in their groups, and keeps its age from run to run. Thread-safe. */
 final class Contender implements Committer<DistributedTransaction> {
 
-  /** After so many lost runs the call reserves its keys. */
+  /** After this many lost runs the call reserves its keys. */
   private static final int LOSSES = 3;
 
   private static final long STUCK_NANOS =
@@ -128,7 +129,8 @@ final class Contender implements Committer<DistributedTransaction> {
     return commit.submit();
   }
 
-  /* What a group does not hold any more is a conflict: the body runs again where the keys are. */
+  /* A key that a group does not hold any more is a conflict: the body runs again where the keys
+   * are. */
   private GroupWrites.Submitted followed(
       GroupWrites.Submitted submitted, Collection<Shard> groups) {
     return new GroupWrites.Submitted(
@@ -176,7 +178,8 @@ final class Contender implements Committer<DistributedTransaction> {
     return new Priority(since, reserves());
   }
 
-  /* A run on top of pending writes loses with the caller before it, and is the next one anyway. */
+  /* A run on top of pending writes loses with the caller before it, and is the next caller anyway.
+   * */
   private void ended(Collection<TransactionRequest> parts, Outcome outcome) {
     if (outcome instanceof Outcome.Locked locked && !Priority.isReservation(locked.holder())) {
       if (isStuckBehind(locked.holder())) {
@@ -213,7 +216,7 @@ final class Contender implements Committer<DistributedTransaction> {
     return losses >= LOSSES && hasReservations;
   }
 
-  /* A reservation that does not hear this ends by itself. */
+  /* A reservation that misses this request ends by itself. */
   @Override
   public void end() {
     List<Shard> groups;

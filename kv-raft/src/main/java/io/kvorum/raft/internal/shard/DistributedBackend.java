@@ -27,13 +27,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /*
- * Implementation notes. A body reads each group at the timestamp that is the newest there when it first
- * touches the group. So it may see states of different moments. If it writes, that does no harm: each
- * group checks what was read in it, and keeps it as it is until all have checked; the transaction
- * happens at that moment. If it writes nothing or has thrown, its reads are confirmed afterwards, by
- * the locks on the keys that it has read. If they lie in several groups, it runs again at a snapshot of
- * these keys. A run that then reads other keys gets a snapshot of their whole groups, so the number of
- * runs has a bound. A body that asks for its timestamp runs again at one timestamp of all keys.
+ * Implementation notes. A body reads each group at the timestamp that is the newest there when it
+ * first touches the group. So it may see states of different moments. If it writes, that does no
+ * harm: each group checks the reads made in it, and keeps these keys unchanged until all groups
+ * have checked; the transaction happens at that moment. If it writes nothing or has thrown, its
+ * reads are confirmed afterwards, by the locks on the keys that it has read. If these keys lie in
+ * several groups, the body runs again at a snapshot of these keys. A run that then reads other keys
+ * gets a snapshot of their whole groups, so the number of runs has a bound. A body that asks for
+ * its timestamp runs again at one timestamp of all keys.
  */
 
 /** Runs transactions over several groups. */
@@ -55,13 +56,14 @@ final class DistributedBackend
   }
 
   /**
-   * Where a run begins.
+   * The start state of a run.
    *
    * @param table where the keys are
-   * @param cut the timestamp that it reads at in all groups; 0: the newest in each
+   * @param cut the timestamp at which the run reads in all groups; 0: the newest in each
    * @param timestamps at which it reads some of the groups
    * @param confirmed the keys of which these timestamps show one moment of the call
-   * @param isFirst whether it is the first run, in which a follower that keeps up asks nobody
+   * @param isFirst whether it is the first run, in which a follower that keeps up asks no other
+   *     replica
    */
   record Start(
       RouteTable table, long cut, Map<String, Long> timestamps, KeySet confirmed, boolean isFirst) {
@@ -142,7 +144,7 @@ final class DistributedBackend
     }
   }
 
-  /* No lock is looked at: the keys are not known yet. */
+  /* No lock is checked: the keys are not known yet. */
   private static long newest(Shard shard, Deadline deadline) {
     return shard.access().timestamps().awaitNewest(deadline);
   }
@@ -225,7 +227,7 @@ final class DistributedBackend
     return Stream.concat(read.readRanges().stream(), read.readKeys().stream().map(KeyRange::only));
   }
 
-  /* Whether each group did hold what was read there. */
+  /* Whether each group did hold the keys that were read there. */
   private boolean isHeld(DistributedTransaction run) {
     return run.parts().entrySet().stream()
         .allMatch(

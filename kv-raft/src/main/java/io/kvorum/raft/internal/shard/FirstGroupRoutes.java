@@ -9,9 +9,9 @@ import io.kvorum.raft.internal.runtime.Serving;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds out from a node's own replica whether the first group has routes. It counts from the moment
- * in which the group is told what it holds: the catalog is there by then, and no key has left. The
- * store is asked at most once for each state that is read. Thread-safe.
+ * Finds out from a node's own replica whether the first group has routes. The routes count from the
+ * moment in which the group is told its ranges: the catalog is there by then, and no key has left.
+ * The store is asked at most once for each state that is read. Thread-safe.
  */
 final class FirstGroupRoutes implements SpreadNews {
 
@@ -36,7 +36,7 @@ final class FirstGroupRoutes implements SpreadNews {
     if (heard.isDone()) {
       return true;
     }
-    long applied = first.state().applied().lastCommitTs(); // before the look
+    long applied = first.state().applied().lastCommitTs(); // before the check
     if (Math.max(applied, seenTs) <= wholeUpTo) {
       return false;
     }
@@ -64,7 +64,7 @@ final class FirstGroupRoutes implements SpreadNews {
     isCurrent = !isSpread(0) && hasCaughtUp;
   }
 
-  /** Adds what a client must know to a result of the first group. */
+  /** Adds the routing facts for clients to a result of the first group. */
   ResultProto mark(ResultProto result) {
     if (result.getFactsCount() > 0) { // a replica reports even if its store has failed
       return result.toBuilder()

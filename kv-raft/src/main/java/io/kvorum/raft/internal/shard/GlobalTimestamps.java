@@ -20,19 +20,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Groups have clocks of their own, so commits with equal timestamps may be far
- * apart. A timestamp T stands for one moment in all groups if there is a moment before which all
- * commits up to T ended, and after which all others began. So the writes of all groups are held up.
- * While all of them rest, T becomes the highest timestamp of any group, and each log is brought to T.
- * Only then do all go on: a transaction that one group decides must not commit below T in another. No
- * clock has to be right for that.
+ * Implementation notes. Groups have clocks of their own, so commits with equal timestamps may be
+ * far apart. A timestamp T stands for one moment in all groups if there is a moment before which
+ * all commits up to T ended, and after which all others began. So the writes of all groups are held
+ * up. While all groups are paused, T becomes the highest timestamp of any group, and each log is
+ * brought to T. Only then do all go on: a transaction that one group decides must not commit below
+ * T in another. No clock has to be right for that.
  *
- * A transaction that is decided in one group may still be prepared in another one at that moment. As
- * nothing is decided during the pause, all such parts are found and committed before T is chosen.
+ * A transaction that is decided in one group may still be prepared in another group at that moment.
+ * As nothing is decided during the pause, all such parts are found and committed before T is
+ * chosen.
  */
 
 /**
- * Finds timestamps up to which a backup takes the logs of all groups, also of those that hold no
+ * Finds timestamps up to which a backup takes the logs of all groups, also of groups that hold no
  * keys. Reads use {@link Snapshots}. Thread-safe; never blocks.
  */
 final class GlobalTimestamps implements TimestampSource {
@@ -46,7 +47,7 @@ final class GlobalTimestamps implements TimestampSource {
   private final SharedRounds<Long> rounds;
 
   /**
-   * @param shards all that this node knows
+   * @param shards all groups that this node knows
    * @param groups how many there are now
    */
   GlobalTimestamps(
@@ -61,7 +62,7 @@ final class GlobalTimestamps implements TimestampSource {
     this.rounds = new SharedRounds<>(scheduler, this::cut);
   }
 
-  /** As of one moment for each kind of read but the one at a given timestamp. */
+  /** Finds a common moment for each kind of read, except a read at a given timestamp. */
   @Override
   public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
     ArgumentChecks.notNull(options, "options");
@@ -97,8 +98,9 @@ final class GlobalTimestamps implements TimestampSource {
   }
 
   /*
-   * A group that has joined the store since can hold keys only if another one gave them away. None can
-   * while the writes are held up, so it is enough to ask for the groups in that time.
+   * A group that has joined the store since can hold keys only if another group gave them away. No
+   * group can do that while the writes are held up, so it is enough to ask for the groups in that
+   * time.
    */
   private CompletableFuture<Void> ofAll(int paused, Deadline deadline) {
     return groups
@@ -112,14 +114,15 @@ final class GlobalTimestamps implements TimestampSource {
   }
 
   /**
-   * How the groups are while they pause.
+   * The state of the groups while they pause.
    *
    * @param ts the highest timestamp of all
    * @param isDecided whether each transaction of several groups has ended
    */
   private record Settled(long ts, boolean isDecided) {}
 
-  /* Commits what is decided and not committed everywhere; then nothing is above the result. */
+  /* Commits the transactions that are decided and not committed everywhere; then no commit is above
+   * the result. */
   private CompletableFuture<Settled> settled(List<Paused> paused, Deadline deadline) {
     long reached = 0;
     List<CompletableFuture<Long>> ends = new ArrayList<>();
@@ -155,7 +158,7 @@ final class GlobalTimestamps implements TimestampSource {
     return all(each(pauses, (calls, pause) -> calls.bring(pause, ts)));
   }
 
-  /* Also for those that have not begun yet: they would last until their limit. */
+  /* Also for the pauses that have not begun yet: they would last until their limit. */
   private static List<CompletableFuture<Void>> each(
       List<CompletableFuture<Paused>> pauses,
       BiFunction<BarrierCalls, BarrierCalls.Pause, CompletableFuture<Void>> step) {

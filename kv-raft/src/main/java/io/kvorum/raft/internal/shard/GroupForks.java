@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fits a group that was recovered or restored alone into its store. The catalog notes when its new
- * history began, so that every node can tell a replica of the old one. Thread-safe.
+ * history began, so that every node can tell a replica of the old history. Thread-safe.
  */
 public final class GroupForks {
 
@@ -71,7 +71,8 @@ public final class GroupForks {
    * Checks a restored store against the routes. The end of a move that is under way is found out as
    * after any other failure.
    *
-   * @throws InvalidArgumentException unless it holds just the ranges that they give to the group
+   * @throws InvalidArgumentException unless it holds just the ranges that the routes give to the
+   *     group
    */
   public void checkRanges(String group, StoreReader restored) {
     RouteTable table = catalog.requireNewest(Deadline.after(timeout));

@@ -26,7 +26,7 @@ final class GroupIds {
         inGroup.session(), inGroup.sequence() | (shard.ordinal() + 1L) << SEQUENCE_BITS);
   }
 
-  /** The same exception, with the id that all groups know. */
+  /** The given exception, with the write's store-wide id. */
   static OutcomeUnknownException ofAll(OutcomeUnknownException inGroup, Shard shard) {
     Optional<RequestId> id = inGroup.requestId();
     return id.isEmpty()
@@ -37,7 +37,7 @@ final class GroupIds {
             inGroup);
   }
 
-  /** The same write, whose id all groups know. */
+  /** The given write, with its store-wide id. */
   static GroupWrites.Submitted ofAll(GroupWrites.Submitted inGroup, Shard shard) {
     return new GroupWrites.Submitted(
         inGroup.deadline(),
@@ -55,7 +55,7 @@ final class GroupIds {
                             : error)));
   }
 
-  /** Of the group; -1 if the id is none of a write over all groups. */
+  /** The ordinal of the group; -1 if the id does not belong to a write over all groups. */
   static int ordinal(RequestId ofAll) {
     return (int) (ofAll.sequence() >>> SEQUENCE_BITS) - 1;
   }

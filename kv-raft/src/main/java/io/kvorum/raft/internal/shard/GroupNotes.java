@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the catalog knows of its groups beside their keys, from feature level 3 on. Immutable.
+ * The catalog's facts about its groups, besides their keys, from feature level 3 on. Immutable.
  *
  * @param spreadAt up to this timestamp the first group was a store of its own, and has all commits;
  *     0: it has no routes
@@ -33,7 +33,7 @@ record GroupNotes(long spreadAt, Set<String> retired, Map<String, Long> forks) {
     return new GroupNotes(spreadAt, more, forks);
   }
 
-  /** 0 for a group that has no fork. */
+  /** When a group's newest history began; 0 for a group that has no fork. */
   long forkedAt(String group) {
     return forks.getOrDefault(group, 0L);
   }

@@ -21,14 +21,14 @@ import java.util.stream.Collectors;
 
 /**
  * Spreads the leaders of some groups over the nodes that can lead them, until no node leads two
- * groups more than another one that could take one of them. One thread, which waits.
+ * groups more than another node that could take one of these groups. One thread, which waits.
  */
 final class LeaderBalancer {
 
-  /** So long one group may take; the others have their turn then. */
+  /** The longest time for one group; then the other groups have their turn. */
   private static final long TRANSFER_MILLIS = 5_000;
 
-  /** So long it may take a leader to notice that a member is gone. */
+  /** How long a leader may take to notice that a member is gone. */
   private static final long NOTICED_MILLIS = 5_000;
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -69,10 +69,10 @@ final class LeaderBalancer {
   }
 
   /**
-   * Takes a group in.
+   * Adds a group.
    *
-   * @param members how its members do; may fail
-   * @param lead has one of them lead the group before a deadline, or fails
+   * @param members the status of its members; may fail
+   * @param lead has a member lead the group before a deadline, or fails
    */
   void add(
       String name,
@@ -100,7 +100,7 @@ final class LeaderBalancer {
     try {
       return members.get();
     } catch (KvException e) {
-      return Map.of(); // nobody answers
+      return Map.of(); // no member answers
     }
   }
 
@@ -110,7 +110,7 @@ final class LeaderBalancer {
         && member.trouble().isEmpty();
   }
 
-  /** Moves leaders until that makes no difference; returns what could not be done. */
+  /** Moves leaders until that makes no difference; returns the problems that remain. */
   List<String> run() {
     boolean changed = true;
     while (changed) {
@@ -129,7 +129,7 @@ final class LeaderBalancer {
     return problems;
   }
 
-  /* To the member that leads the fewest, or to the next one if that fails. */
+  /* Moves leadership to the member that leads the fewest, or to the next member if that fails. */
   private boolean isMoved(Led group) {
     while (true) {
       String idlest = PlacementPlan.idlerLeader(group.leader, group.able, this::led).orElse(null);
@@ -150,7 +150,7 @@ final class LeaderBalancer {
     }
   }
 
-  /* Then it is no problem of the leaders. The group may not have noticed so far. */
+  /* A member that is gone is no problem of the leaders. The group may not have noticed so far. */
   private static boolean isGone(Refusal refusal, Deadline noticed) {
     while (true) {
       GroupMember now = seen(refusal.group().members).get(refusal.member());

@@ -35,7 +35,7 @@ final class LeaderTasks {
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Duration ANSWER = Duration.ofSeconds(5);
 
-  /** So long a result waits for a caller that may be gone. */
+  /** How long a result waits for a caller that may be gone. */
   private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final ResultProto RUNNING = ResultProto.newBuilder().setMore(true).build();

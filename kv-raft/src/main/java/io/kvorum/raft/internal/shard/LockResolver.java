@@ -18,8 +18,8 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * Brings the end of a transaction to the groups that it has parts in, from the group that decides
- * it. Thread-safe; never blocks.
+ * Brings the outcome of a transaction from its coordinator to its participants. Thread-safe; never
+ * blocks.
  */
 final class LockResolver {
 
@@ -44,14 +44,14 @@ final class LockResolver {
   /**
    * Ends the part that a transaction has in a group, if the transaction has ended.
    *
-   * @return when the part was committed; 0: it was not, or nothing is decided so far. Fails if
-   *     nobody can tell
+   * @return when the part was committed; 0: it was not, or nothing is decided so far. Fails if the
+   *     outcome cannot be determined
    */
   CompletableFuture<Long> settle(GroupClient group, TransactionId id, Deadline deadline) {
     try {
       return coordinator(id, deadline)
           .thenCompose(coordinator -> settle(group, coordinator, id, deadline));
-    } catch (RuntimeException e) { // it has failed here: nobody can tell what was decided
+    } catch (RuntimeException e) { // it has failed here: the decision is unknown
       return CompletableFuture.failedFuture(e);
     }
   }
@@ -70,8 +70,8 @@ final class LockResolver {
   }
 
   /*
-   * One that this node does not know has joined the store since it has looked, and may have decided.
-   * The catalog forgets no group, so it has the one that is looked for.
+   * A coordinator that this node does not know has joined the store since the node last read the
+   * catalog, and may have decided. The catalog forgets no group, so it has that coordinator.
    */
   private CompletableFuture<GroupClient> coordinator(TransactionId id, Deadline deadline) {
     Optional<GroupClient> known = groups.apply(id.high());

@@ -35,14 +35,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves ranges from group to group, as the catalog wants it. The node that leads the group of the
- * catalog notes each attempt there, and the leader of the source carries it out. A piece is small,
- * so that its last step is short, and an attempt that is broken off costs little. The next one
- * begins with finding out how it has ended.
+ * Moves ranges from group to group, as the catalog demands. The node that leads the group of the
+ * catalog notes each attempt there, and the leader of the source carries the attempt out. A piece
+ * is small, so that its last step is short, and an attempt that is broken off costs little. The
+ * next attempt first finds out how the previous attempt has ended.
  *
  * <p>A group takes part in one job at a time, because its log refuses the steps of an attempt once
- * it has seen a later one. Jobs of different groups run side by side. Safety rests on the numbers
- * of the attempts alone. Thread-safe.
+ * it has seen a later attempt. Jobs of different groups run side by side. Safety rests on the
+ * numbers of the attempts alone. Thread-safe.
  */
 final class MigrationScheduler {
 
@@ -52,15 +52,19 @@ final class MigrationScheduler {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int MOST_JOBS = 8;
 
-  /** So long a group that has not answered is asked only by the moves of its own keys. */
+  /** For this time a group that has not answered is asked only by the moves of its own keys. */
   private static final Duration REST = Duration.ofSeconds(10);
 
   /**
-   * What the catalog keeps free of its {@link InterpreterLimits#ROUTES_BYTES} for other changes.
+   * The bytes that the catalog keeps free of its {@link InterpreterLimits#ROUTES_BYTES} for other
+   * changes.
    */
   private static final int ROOM_BYTES = 64 << 10;
 
-  /** Of that room, so that splits never leave a move without a place to note its end. */
+  /**
+   * The part of that room for splits, so that splits never leave a move without a place to note its
+   * end.
+   */
   private static final int SPLITS_BYTES = ROOM_BYTES / 2;
 
   private final String node;
@@ -69,7 +73,7 @@ final class MigrationScheduler {
   private final RangeTasks tasks;
   private final Map<String, Deadline> resting = new ConcurrentHashMap<>();
 
-  /** The groups that have leftovers, or were never told what they hold. */
+  /** The groups that have leftovers, or were never told their ranges. */
   private final Set<String> untidy = ConcurrentHashMap.newKeySet();
 
   /** From which timestamp on each group can be read, or earlier. */
@@ -95,7 +99,7 @@ final class MigrationScheduler {
 
   // ---- asking for it -------------------------------------------------------------------------
 
-  /** Says what each group holds at first, if nobody has done so. */
+  /** Tells each group its initial ranges, unless that was done already. */
   void holdFirst(RouteTable table, Deadline deadline) {
     table.groups().forEach(group -> holdFirst(table, shards.get(group), deadline));
   }
@@ -138,7 +142,7 @@ final class MigrationScheduler {
       if (table.wanted().stream().noneMatch(one -> one.number() == number)) {
         throw new KvException("a later move wants some of these keys in another group");
       }
-      if (deadline.remainingNanos() <= 2 * POLL_NANOS) { // a pause, and time to look once more
+      if (deadline.remainingNanos() <= 2 * POLL_NANOS) { // a pause, and time to poll once more
         throw new UnavailableException(
             "not all keys have come to group "
                 + group
@@ -170,7 +174,7 @@ final class MigrationScheduler {
             deadline);
   }
 
-  /** Whether a group holds all of these keys, and none are on the way to another one. */
+  /** Whether a group holds all of these keys, and none are on the way to another group. */
   static boolean isThere(RouteTable table, KeyRange keys, String group) {
     return table.parts(keys).stream().allMatch(part -> part.group().equals(group))
         && !table.isOnTheWay(keys);
@@ -223,7 +227,7 @@ final class MigrationScheduler {
     }
   }
 
-  /** Begins the jobs that can run now, if this node is the one to do so. Never blocks. */
+  /** Begins the jobs that can run now, if this node is responsible for them. Never blocks. */
   synchronized void dispatch() {
     if (closed || !catalog.isLedHere()) {
       return;
@@ -253,7 +257,7 @@ final class MigrationScheduler {
     }
   }
 
-  /* The next look begins the move. */
+  /* The next poll begins the move. */
   private boolean isJustSpread(RouteTable table) {
     return shards
         .routedFirst()
@@ -355,7 +359,8 @@ final class MigrationScheduler {
     return shard;
   }
 
-  /* It may have been taken. If not, the group that held it holds it for good, and all is open. */
+  /* The piece may have been taken. If not, its former group holds it for good, and all its keys are
+   * open. */
   private void recall(Piece brokenOff) {
     RouteTable table = catalog.requireNewest(Deadline.after(TIMEOUT));
     if (shards.get(table.nameOf(brokenOff.from())).leader().isEmpty()) {
@@ -382,8 +387,8 @@ final class MigrationScheduler {
   }
 
   /*
-   * Null if the catalog no longer asks for it. The number of an attempt is its own: two that go by
-   * one number could both bring the range to its end.
+   * Null if the catalog no longer asks for the move. Each attempt has its own number: two attempts
+   * with one number could both bring the range to its end.
    */
   private @Nullable Piece begin(KeyRange keys, int from, int to, Predicate<RouteTable> isWanted) {
     RouteTable before =
@@ -402,7 +407,8 @@ final class MigrationScheduler {
     return isWanted.test(before) ? before.attempt(keys, from, to) : null;
   }
 
-  /* No group has the keys between the moment in which they are taken and the one that notes it. */
+  /* No group has the keys between the moment in which they are taken and the moment in which the
+   * catalog notes that. */
   private void checkRoom(RouteTable next) {
     RouteTable afterwards = next;
     for (Piece piece : next.pieces()) {
@@ -426,7 +432,7 @@ final class MigrationScheduler {
     return oldest.getOrDefault(group, 0L);
   }
 
-  /* Before any keys are closed: it may take a while if a group is lost. */
+  /* Before any keys are closed: this step may take a while if a group is lost. */
   private void learnOldest() {
     RouteTable table = shards.table();
     for (String group : table.groups()) {
@@ -434,7 +440,7 @@ final class MigrationScheduler {
         try {
           oldest.put(table.ordinalOf(group), shards.get(group).store().minRetainedTs());
         } catch (UnavailableException e) {
-          rest(group); // what it had can still be read once it is back
+          rest(group); // its old keys can still be read once it is back
         }
       }
     }
@@ -464,7 +470,7 @@ final class MigrationScheduler {
     return end != null && !end.hasPassed();
   }
 
-  /* A failure is no problem of a move, and the next look finds the group again. */
+  /* A failure is no problem of a move, and the next poll finds the group again. */
   private void tidy(String group) {
     try {
       if (shards.get(group).leader().isPresent()) {

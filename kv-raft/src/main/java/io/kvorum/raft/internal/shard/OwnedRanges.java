@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What a group holds, as far as this node's replica has applied its log. Thread-safe. */
+/**
+ * The ranges that a group holds, as far as this node's replica has applied its log. Thread-safe.
+ */
 final class OwnedRanges {
 
   private final StoreReader store;
@@ -19,7 +21,7 @@ final class OwnedRanges {
     this.store = store;
   }
 
-  /** Changes with the holdings; 0: nobody has said so far what the group holds. */
+  /** Changes with the holdings; 0 while the group has not been told its ranges. */
   long stamp() {
     return stamp(store);
   }
@@ -28,7 +30,7 @@ final class OwnedRanges {
     return StateReads.twoPhases(store).holdingsTs();
   }
 
-  /** Empty: nobody has said so far. */
+  /** Empty while the group has not been told its ranges. */
   Optional<Holdings> now() {
     return now(store);
   }
@@ -42,15 +44,15 @@ final class OwnedRanges {
     return last.holdings();
   }
 
-  /** Whether the group can tell how these keys were at a timestamp that it has come to. */
+  /** Whether the group can read these keys at a timestamp that it has reached. */
   boolean areReadable(KeyRange keys, long ts) {
     return areReadable(List.of(keys), ts, store);
   }
 
   /**
-   * The same for all of these keys.
+   * Whether all of these keys are readable at the timestamp.
    *
-   * @param ofCall the store of the group, as the call sees it that wants to know
+   * @param ofCall the store of the group, as the asking call sees it
    */
   boolean areReadable(List<KeyRange> keys, long ts, StoreReader ofCall) {
     return now(ofCall)

@@ -50,7 +50,7 @@ final class RangeMigration {
   /** How long a range may be closed to writes before its attempt ends. */
   private static final Duration MOST_CLOSED = Duration.ofSeconds(5);
 
-  /** What is written in so long is brought over while the range is closed. */
+  /** The writes of a period this short are copied while the range is closed. */
   private static final long SHORT_NANOS = Duration.ofMillis(100).toNanos();
 
   private static final int MOST_ROUNDS = 10;
@@ -81,11 +81,11 @@ final class RangeMigration {
   }
 
   /**
-   * Brings the range over. If that fails, {@link #recall} must say in the next attempt how this one
-   * has ended.
+   * Brings the range over. If that fails, {@link #recall} must say in the next attempt how this
+   * attempt has ended.
    *
-   * @param after the group that gets it commits nothing of it at or below this timestamp
-   * @return when the group has taken it: all that is read above this is there
+   * @param after the target group commits no key of the range at or below this timestamp
+   * @return the timestamp at which the target has taken the range: all reads above it go there
    */
   long run(long after) {
     step(to, Step.RECEIVE, after);
@@ -109,7 +109,7 @@ final class RangeMigration {
     try {
       return step(to, Step.TAKE, given);
     } catch (TryLaterException | ConflictException | InvalidArgumentException e) {
-      // It was not taken, and never will be in this attempt.
+      // The range was not taken, and never will be in this attempt.
       reopen(e);
       throw e;
     }
@@ -126,14 +126,14 @@ final class RangeMigration {
   }
 
   /**
-   * Finds out how the attempts before this one have ended, and ends them. Asks the group that gets
-   * the range only if the other one has given it away.
+   * Finds out how the earlier attempts have ended, and ends them. Asks the target group only if the
+   * source has given the range away.
    *
    * @param after as for {@link #run}
    * @return when the range was taken; empty: it was not, and the group that held it goes on
    */
   OptionalLong recall(long after) {
-    if (from.leader().isEmpty()) { // the other one may have the range, whatever became of this one
+    if (from.leader().isEmpty()) { // the target may have the range, even with the source gone
       settle(to);
       if (isTaken()) {
         return OptionalLong.of(takenAt());
@@ -157,7 +157,7 @@ final class RangeMigration {
     return OptionalLong.empty();
   }
 
-  /* Then it was not given before, and no earlier attempt can give it any more. */
+  /* If so, the range was not given away before, and no earlier attempt can give it any more. */
   private boolean isClosedAgain() {
     try {
       step(from, Step.CLOSE, 0);
@@ -171,7 +171,7 @@ final class RangeMigration {
     return to.held().now().map(held -> held.isNewest(range)).orElse(false);
   }
 
-  /* Below the watermark nobody can read, whatever was there. */
+  /* No read is possible below the watermark, so the state there does not matter. */
   private long takenAt() {
     return to.held().now().orElseThrow().within(range).stream()
         .mapToLong(Holdings.Part::since)
@@ -189,7 +189,7 @@ final class RangeMigration {
     return settle(shard, deadline());
   }
 
-  /* What was committed before can be read here afterwards. */
+  /* All earlier commits can be read here afterwards. */
   static long settle(Shard shard, Deadline deadline) {
     return shard.access().timestamps().awaitNewest(deadline);
   }
@@ -247,7 +247,7 @@ final class RangeMigration {
     send(1);
   }
 
-  /* Until so little is missing that the range need not be closed for long. */
+  /* Copies changes until so little is missing that the range need not be closed for long. */
   private void catchUp(CommitReader changes) {
     for (int i = 0; i < MOST_ROUNDS; i++) {
       long began = Ticker.SYSTEM.nanos();
@@ -258,7 +258,7 @@ final class RangeMigration {
     }
   }
 
-  /* In the order of the commits, so each entry waits for the one before. */
+  /* In the order of the commits, so each entry waits for the previous entry. */
   private void follow(CommitReader changes) {
     long until = settle(from);
     while (changes.position() < until) {
@@ -291,7 +291,7 @@ final class RangeMigration {
     }
   }
 
-  /* Sends what has gathered; fewer entries than this are under way afterwards. */
+  /* Sends the gathered changes; fewer entries than this are under way afterwards. */
   private void send(int entries) {
     if (!waiting.isEmpty()) {
       underWay.add(carryOut(to, new Request.Received(number, waiting.take()), deadline()));
@@ -318,7 +318,7 @@ final class RangeMigration {
   }
 
   /**
-   * Deletes what a group has left of a range that another one holds.
+   * Deletes a group's leftover keys in a range that another group holds.
    *
    * @param after as for {@link #run}
    */
@@ -329,7 +329,7 @@ final class RangeMigration {
     long unusedEnd = step(shard, Step.FORGET, range, number, after, deadline.get());
   }
 
-  /* Deletes what a group has in a range that it does not hold. */
+  /* Deletes a group's keys in a range that it does not hold. */
   private static void clear(Shard shard, KeyRange range, long number, Supplier<Deadline> deadline) {
     if (range.isEmpty()) {
       return;

@@ -20,7 +20,7 @@ final class RangeSizes {
   private long keyBytes;
   private long full; // a slice of this size takes no more keys
 
-  /** Adds a key above all earlier ones. */
+  /** Adds a key above all earlier keys. */
   void add(byte[] key, long bytes) {
     append(key, bytes);
     if (slices.size() > MOST_SLICES || keyBytes > MOST_KEY_BYTES) {

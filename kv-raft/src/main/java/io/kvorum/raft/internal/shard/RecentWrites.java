@@ -22,7 +22,7 @@ final class RecentWrites {
 
   private static final long WINDOW_MILLIS = 600_000;
 
-  /** Of each group the latest ones count. */
+  /** Only this many of each group's latest writes count. */
   static final int MOST_WRITES = 100_000;
 
   private static final int RECORDS = 64;
@@ -31,7 +31,7 @@ final class RecentWrites {
 
   private final TreeMap<byte[], Double> perSecond = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** Adds what a group remembers. */
+  /** Adds the commits that a group remembers. */
   void add(Shard shard) {
     StoreReader store = shard.store();
     long now = LogTime.ofMillis(shard.access().millis());
@@ -41,9 +41,9 @@ final class RecentWrites {
   /**
    * Adds the commits of a group.
    *
-   * @param above the next ones above a timestamp
-   * @param oldest from which timestamp on there are all
-   * @param now what comes later does not count
+   * @param above returns the next commits above a timestamp
+   * @param oldest the timestamp from which on no commit is missing
+   * @param now later commits do not count
    */
   void add(LongFunction<RecordedCommit.Page> above, long oldest, long now) {
     long since = Math.max(LogTime.before(now, WINDOW_MILLIS), oldest);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a call again when a group has answered that it does not hold the keys: they have moved
- * since this node has looked, or are on the way, which takes a moment. Thread-safe.
+ * since this node has read the catalog, or are on the way, which takes a moment. Thread-safe.
  */
 final class Rerouting {
 
@@ -63,12 +63,12 @@ final class Rerouting {
                     : CompletableFuture.failedFuture(error));
   }
 
-  /** What the catalog says now; after a pause if that is nothing new. */
+  /** The current routes; after a pause if they are unchanged. */
   CompletableFuture<RouteTable> newer(RouteTable than, Deadline deadline) {
     return newer(than, 0, deadline, WrongShardException.forCaller());
   }
 
-  /* Completes with what the catalog says now: at once if that is news, and else after a pause. */
+  /* Completes with the current routes: at once if they are newer, and else after a pause. */
   private CompletableFuture<RouteTable> newer(
       RouteTable than, int retries, Deadline deadline, Throwable why) {
     long pause = BACKOFF.nanos(retries);

@@ -14,9 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How far the groups of one watch have come: nothing commits below it any more. The log of an idle
- * group stands still. So when somebody waits for more and another group has it, the leader is asked
- * to close the timestamp; if it cannot, the log is pushed there. Thread-safe; never blocks.
+ * The resolved timestamp of the groups of one watch: nothing commits below it any more. The log of
+ * an idle group stands still. So when a watch waits for a timestamp that another group has reached,
+ * the leader is asked to close the timestamp; if the leader cannot, the log is pushed there.
+ * Thread-safe; never blocks.
  */
 final class ResolvedTimestamp {
 
@@ -26,7 +27,10 @@ final class ResolvedTimestamp {
   private final TimestampPush pushes;
   private final Scheduler scheduler;
 
-  /** By group. Noted once its last commit can be read here, and with it which keys it holds. */
+  /**
+   * By group. A promise is noted once its last commit can be read here, and with that commit the
+   * ranges of the group.
+   */
   private final Map<String, PeerAnswer.Closed> closed = new ConcurrentHashMap<>();
 
   ResolvedTimestamp(TimestampPush pushes, Scheduler scheduler) {
@@ -40,7 +44,7 @@ final class ResolvedTimestamp {
     return known == null ? ts : known.extend(ts);
   }
 
-  /** Completes once one group has come to a timestamp, and all others have, or have closed it. */
+  /** Completes once one group has reached a timestamp, and all others have, or have closed it. */
   CompletableFuture<Long> whenReached(List<Shard> shards, long ts) {
     Map<Shard, CompletableFuture<Long>> each = new HashMap<>();
     shards.forEach(shard -> each.put(shard, shard.access().awaitTimestamp(ts)));
@@ -67,7 +71,8 @@ final class ResolvedTimestamp {
     if (each.values().stream().allMatch(CompletableFuture::isDone)) {
       return;
     }
-    // To the highest, so that one entry serves all commits that have come meanwhile.
+    // Pushes to the highest timestamp, so that one entry serves all commits that have come
+    // meanwhile.
     long highest = each.keySet().stream().mapToLong(Shard::lastCommitTs).reduce(ts, Math::max);
     each.forEach(
         (shard, wait) -> {

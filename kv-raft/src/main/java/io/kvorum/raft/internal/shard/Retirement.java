@@ -11,9 +11,10 @@ import java.util.concurrent.TimeUnit;
 
 /*
  * Implementation notes. A group decides only transactions of its own keys, and gives no key away
- * while one is prepared. So once it holds no keys, all that it has decided was prepared in the other
- * groups before. If none of them has such a part any more, nothing depends on the group, and it need
- * not answer itself. The catalog is replaced only if it is still the one in which the group was empty.
+ * while one is prepared. So once it holds no keys, every transaction that it has decided was
+ * prepared in the other groups before. If none of these groups has such a part any more, nothing
+ * depends on the group, and it need not answer itself. The catalog is replaced only if it is still
+ * the version in which the group was empty.
  */
 
 /** Takes a group that holds no keys out of the store, for good. One thread, which waits. */

@@ -13,10 +13,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest catalog that this node has seen, in a store of its own. With it a node finds the
- * groups while its replica of the first group gets its data anew. It is written by the direct
- * family: a version that was saved stays, in every sync mode, and no copy of a replicated store
- * takes its place. Thread-safe.
+ * The newest catalog that this node has seen, in a store of its own. With this copy a node finds
+ * the groups while its replica of the first group gets its data anew. The copy is written by the
+ * direct family: a version that was saved stays, in every sync mode, and no copy of a replicated
+ * store takes its place. Thread-safe.
  */
 final class RouteCopy implements AutoCloseable {
 

@@ -157,7 +157,8 @@ final class RouteFormat {
   /**
    * Decodes a catalog.
    *
-   * @throws StoreCorruptException if it is none, or of another version, or says what cannot be
+   * @throws StoreCorruptException if the bytes are no catalog, have another version, or describe an
+   *     impossible state
    */
   static RouteTable decode(long version, byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);

@@ -19,25 +19,25 @@ import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 
 /**
- * One version of the catalog: which group holds which keys, which ones did before, and what is to
- * be moved. Groups are numbered in the order in which they came, and keep their ordinal when they
- * are retired, so that the ids of writes name them for good. Immutable.
+ * One version of the catalog: which group holds which keys, which groups held them before, and
+ * which ranges are to be moved. Groups are numbered in the order in which they came, and keep their
+ * ordinal when they are retired, so that the ids of writes name them for good. Immutable.
  */
 final class RouteTable {
 
   private static final byte[] FIRST_KEY = {};
 
   /**
-   * A range that goes up to the next one.
+   * A range that goes up to the next range.
    *
-   * @param since from which timestamp on the group holds it; 0: as far back as anybody can read
+   * @param since from which timestamp on the group holds it; 0: as far back as reads can go
    */
   record Held(byte[] start, int group, long since) {}
 
   /**
    * A range that a group held up to a timestamp. Older reads still go there.
    *
-   * @param until when the next one took it
+   * @param until when the next group took it
    */
   record Former(KeyRange keys, int group, long until) {}
 
@@ -49,7 +49,8 @@ final class RouteTable {
   record Wanted(KeyRange keys, int to, long number) {}
 
   /**
-   * An attempt to move some of them. It is under way, or was broken off and has an unknown end.
+   * An attempt to move some of the wanted keys. It is under way, or was broken off and has an
+   * unknown end.
    *
    * @param number the version of the catalog with which this attempt began
    */
@@ -77,10 +78,11 @@ final class RouteTable {
   private final long lastChange;
 
   /**
-   * @param first what was defined at first
-   * @param held the first one begins at the empty key; rising
+   * @param first the initial routes
+   * @param held the first range begins at the empty key; rising
    * @param problem why the last attempt to move something has failed; empty: it has not
-   * @param splits keys at which a range begins, even if the one before is of the same group; rising
+   * @param splits keys at which a range begins, even if the range before is of the same group;
+   *     rising
    * @throws IllegalArgumentException if the parts do not fit together; no such table is ever stored
    */
   RouteTable(
@@ -122,7 +124,7 @@ final class RouteTable {
   /**
    * The routes in which these ranges follow each other.
    *
-   * @throws IllegalArgumentException if that cannot be
+   * @throws IllegalArgumentException if the ranges do not fit together
    */
   static Routes routes(List<Held> held, List<String> groups) {
     Set<String> names = new HashSet<>();
@@ -173,7 +175,7 @@ final class RouteTable {
         0, routes, groups, held, List.of(), List.of(), List.of(), "", List.of(), GroupNotes.NONE);
   }
 
-  /** 1 or more once it is stored. */
+  /** The version; 1 or more once the table is stored. */
   long version() {
     return version;
   }
@@ -239,7 +241,7 @@ final class RouteTable {
     return notes.spreadAt() != 0;
   }
 
-  /** The groups without that one. */
+  /** The groups without the first group. */
   List<String> furtherGroups() {
     return groups().stream().filter(group -> !group.equals(Sharding.FIRST)).toList();
   }
@@ -274,7 +276,7 @@ final class RouteTable {
   }
 
   /**
-   * The groups that can tell how a range was at a timestamp.
+   * The groups that can read a range at a timestamp.
    *
    * @throws ReadTimestampCompactedException if none can any more
    */
@@ -359,9 +361,7 @@ final class RouteTable {
     return found;
   }
 
-  /**
-   * Whether some keys of a range may be in another group than the one that is said to hold them.
-   */
+  /** Whether some keys of a range may be in another group than the group that this table names. */
   boolean isOnTheWay(KeyRange range) {
     return pieces.stream().anyMatch(piece -> !piece.keys().intersection(range).isEmpty());
   }
@@ -415,13 +415,13 @@ final class RouteTable {
 
   // ---- changing ------------------------------------------------------------------------------
 
-  /** The same with other notes. */
+  /** This table with other notes. */
   RouteTable noting(GroupNotes next) {
     return new RouteTable(
         version, first, groups, held, formers, wanted, pieces, problem, splits, next);
   }
 
-  /** The same with one more group, which holds nothing yet. */
+  /** This table with one more group, which holds nothing yet. */
   RouteTable withGroup(String name) {
     List<String> more = new ArrayList<>(groups);
     more.add(name);
@@ -429,7 +429,7 @@ final class RouteTable {
         version, first, more, held, formers, wanted, pieces, problem, splits, notes);
   }
 
-  /** The same with a range that begins at a key; this one if the key is a split already. */
+  /** This table with a range that begins at a key; unchanged if the key is a split already. */
   RouteTable splitAt(byte[] key) {
     NavigableSet<byte[]> all = sorted(splits);
     return all.add(key)
@@ -439,7 +439,8 @@ final class RouteTable {
   }
 
   /**
-   * The same with a wish, which takes the place of earlier ones, and of splits, at the same keys.
+   * This table with a wish, which takes the place of earlier wishes, and of splits, at the same
+   * keys.
    */
   RouteTable wanting(KeyRange keys, int to) {
     List<Wanted> all = new ArrayList<>();
@@ -452,7 +453,7 @@ final class RouteTable {
         version, first, groups, held, formers, all, pieces, problem, others, notes);
   }
 
-  /** The same without a wish, which has come true. */
+  /** This table without a wish, which has come true. */
   RouteTable without(Wanted done) {
     List<Wanted> rest = new ArrayList<>(wanted);
     rest.remove(done);
@@ -460,7 +461,7 @@ final class RouteTable {
     return new RouteTable(version, first, groups, held, formers, rest, pieces, left, splits, notes);
   }
 
-  /** The same after an attempt has failed; this one if that is no news. */
+  /** This table after an attempt has failed; unchanged if the problem is noted already. */
   RouteTable failing(String why) {
     return why.equals(problem) || (wanted.isEmpty() && pieces.isEmpty())
         ? this
@@ -472,7 +473,7 @@ final class RouteTable {
     return new Piece(keys, from, to, version + 1);
   }
 
-  /** The same with an attempt, which takes the place of an earlier one for the same keys. */
+  /** This table with an attempt, which takes the place of an earlier attempt for the same keys. */
   RouteTable moving(Piece piece) {
     List<Piece> all = new ArrayList<>(besides(piece));
     all.add(piece);
@@ -480,7 +481,7 @@ final class RouteTable {
         version, first, groups, held, formers, wanted, all, problem, splits, notes);
   }
 
-  /** The same after a piece has stayed where it was. */
+  /** This table after a piece has stayed where it was. */
   RouteTable resting(Piece piece) {
     return new RouteTable(
         version, first, groups, held, formers, wanted, besides(piece), problem, splits, notes);
@@ -491,9 +492,9 @@ final class RouteTable {
   }
 
   /**
-   * The same after a piece was moved.
+   * This table after a piece was moved.
    *
-   * @param since when it was taken
+   * @param since when the piece was taken
    * @param oldest the lowest timestamp at which a group can be read
    */
   RouteTable moved(Piece done, long since, IntToLongFunction oldest) {
@@ -525,8 +526,8 @@ final class RouteTable {
   }
 
   /*
-   * Without its entry, calls for the time of a former holder go to a later one, which lacks the
-   * keys of that time. So the entry stays until the later ones refuse that time, too.
+   * Without its entry, calls for the time of a former holder go to a later holder, which lacks the
+   * keys of that time. So the entry stays until the later holders refuse that time, too.
    */
   private boolean isNeeded(Former former, List<Former> all, Routes now, IntToLongFunction oldest) {
     IntPredicate answers =
@@ -542,7 +543,7 @@ final class RouteTable {
                         && !next.keys().intersection(former.keys()).isEmpty());
   }
 
-  /** What is left of a range without another one. */
+  /** The remainder of a range without another range. */
   static List<KeyRange> without(KeyRange range, KeyRange other) {
     List<KeyRange> rest = new ArrayList<>();
     byte[] start = other.start();

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class SettledBatches {
 
-  /** So many ids fit into an urgent command. */
+  /** This many ids fit into an urgent command. */
   static final int MOST = 11;
 
   private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

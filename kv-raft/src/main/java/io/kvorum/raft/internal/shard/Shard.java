@@ -30,8 +30,8 @@ import java.util.function.Function;
  *
  * @param ordinal its place among the groups of the catalog, from 0
  * @param held which keys it holds
- * @param reads refuses reads of keys that it does not own
- * @param past reads keys that it owned formerly
+ * @param reads refuses reads of keys that the group does not own
+ * @param past reads keys that the group owned formerly
  */
 record Shard(
     String name,
@@ -98,7 +98,9 @@ record Shard(
     return access.writes();
   }
 
-  /** Who leads the group, as far as this node finds out at once; empty: it takes no calls now. */
+  /**
+   * The group's leader, as far as this node finds out at once; empty: the group takes no calls now.
+   */
   Optional<String> leader() {
     try {
       return access.members().values().stream()
@@ -110,7 +112,7 @@ record Shard(
     }
   }
 
-  /** The same, for work that must fail at once without a leader. */
+  /** The leader, for work that must fail at once without a leader. */
   String requireLeader() {
     return leader()
         .orElseThrow(() -> new UnavailableException("group " + name + " has no leader", null));

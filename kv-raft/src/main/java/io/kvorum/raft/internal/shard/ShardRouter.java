@@ -62,8 +62,8 @@ public final class ShardRouter implements Router {
   /**
    * For a process without replicas; reads the catalog.
    *
-   * @param first the remote group that holds it
-   * @param groups makes the way to a further one; its caller closes them
+   * @param first the remote group that holds the catalog
+   * @param groups creates the client of a further group; the caller closes these clients
    * @param numbers the first half of the id of the Raft group with a name
    * @throws UnavailableException if no routes are defined
    */
@@ -100,7 +100,10 @@ public final class ShardRouter implements Router {
     return shards.table().hasFirst();
   }
 
-  /** Reads the catalog in the background, if it has a newer version than this process knows. */
+  /**
+   * Reads the catalog in the background, if the catalog has a newer version than this process
+   * knows.
+   */
   public void follow(long version) {
     if (version > shards.catalog().knownVersion()) {
       refresh();

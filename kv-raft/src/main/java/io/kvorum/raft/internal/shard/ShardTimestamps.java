@@ -22,21 +22,23 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. A transaction over several groups is decided in one of them, and committed in
- * the others a moment later. Whoever has read it in one group must not miss it in another. So a read
- * looks, after it has its timestamp ts, whether the group holds a part that could be missing at ts: one
- * that is still prepared, or one that has committed above ts since. Every transaction that was decided
- * before the read began was prepared here before that, so it is one of the two.
+ * Implementation notes. A transaction over several groups is decided in one of them, and committed
+ * in the others a moment later. A caller that has read the transaction in one group must not miss
+ * it in another. So a read checks, after it has its timestamp ts, whether the group holds a part
+ * that could be missing at ts: a part that is still prepared, or a part that has committed above ts
+ * since. Every transaction that was decided before the read began was prepared here before that, so
+ * its part is of one of these two kinds.
  *
- * First the locks of what is read, then the time of the last such commit: a part that is in neither was
- * there at ts. If that time is above ts, the read takes the newest timestamp that is applied here. Of the parts that are prepared,
- * those that are decided are committed now, and the others have not happened yet.
+ * The read first checks the locks on its keys, then the time of the last such commit: a part that
+ * is in neither was there at ts. If that time is above ts, the read takes the newest timestamp that
+ * is applied here. Of the parts that are prepared, those that are decided are committed now, and
+ * the others have not happened yet.
  */
 
 /** Finds timestamps at which no decided transaction is missing. Thread-safe; never blocks. */
 final class ShardTimestamps implements TimestampSource {
 
-  /** After so many timestamps that were too old, the group's writes are held up. */
+  /** After this many timestamps that were too old, the group's writes are held up. */
   private static final int MOST_PASSES = 16;
 
   private final GroupClient group;
@@ -47,8 +49,9 @@ final class ShardTimestamps implements TimestampSource {
   private final Executor readers;
 
   /**
-   * @param held what the group holds: reads of other keys are refused; null: none is
-   * @param follow brings the log to a timestamp if some group has come to it
+   * @param held the ranges that the group holds: reads of other keys are refused; null: no read is
+   *     refused
+   * @param follow brings the log to a timestamp if some group has reached it
    */
   ShardTimestamps(
       GroupClient group,
@@ -86,8 +89,8 @@ final class ShardTimestamps implements TimestampSource {
   }
 
   /*
-   * The group has come to the timestamp, and to whatever was committed when the read began. If it
-   * holds the keys after that, no other group had taken them then.
+   * The group has reached the timestamp, and has applied every commit from before the read began.
+   * If the group holds the keys after that, no other group had taken them then.
    */
   private CompletableFuture<Long> ofHeld(KeyRange keys, CompletableFuture<Long> found) {
     OwnedRanges known = held;
@@ -103,8 +106,8 @@ final class ShardTimestamps implements TimestampSource {
   }
 
   /*
-   * The timestamp may come from another group, while nobody writes to this one. One that no group has
-   * come to is waited for, as in a single group.
+   * The timestamp may come from another group, while this group is idle. A timestamp that no group
+   * has reached is waited for, as in a single group.
    */
   private CompletableFuture<Long> reached(long ts, ReadOptions options, Deadline deadline) {
     TimestampSource timestamps = group.timestamps();
@@ -199,7 +202,7 @@ final class ShardTimestamps implements TimestampSource {
               });
     }
 
-    /* When the last of them was committed here; 0: none was. */
+    /* When the last of these parts was committed here; 0: none was. */
     private CompletableFuture<Long> settle(Set<TransactionId> parts) {
       CompletableFuture<Long> last = CompletableFuture.completedFuture(0L);
       for (TransactionId id : parts) {

@@ -64,10 +64,10 @@ public final class Sharding {
   /**
    * @param first this node's replica of its first group, which holds the catalog
    * @param directory of the node, for a copy of the catalog
-   * @param opener opens a small store for it
-   * @param replicas this node's replica of another group; empty if it has none that can answer, and
-   *     other nodes are to be asked
-   * @param elsewhere the way to a group of other nodes
+   * @param opener opens a small store for that copy
+   * @param replicas this node's replica of another group; empty if the node has no replica that can
+   *     answer, and other nodes are to be asked
+   * @param elsewhere the client of a group of other nodes
    * @param numbers the first half of the id of the Raft group with a name
    * @param timeout of each call
    */
@@ -109,14 +109,17 @@ public final class Sharding {
     boolean unused = firstRoutes.isSpread(0);
   }
 
-  /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
+  /**
+   * Begins to finish the transactions that other nodes leave behind, and to carry out pending
+   * moves.
+   */
   public void start() {
-    repeat(this::sweep); // apart: a look waits for each group that is lost
+    repeat(this::sweep); // apart: a poll waits for each group that is lost
     repeat(this::look);
     first.state().watchRoutes(() -> threads.users().execute(this::follow));
   }
 
-  /* A catalog that comes with a checkpoint is not told; the next look finds it. */
+  /* A catalog that comes with a checkpoint raises no event; the next poll finds it. */
   private void follow() {
     boolean unused = firstRoutes.isSpread(0);
     if (catalog.load().filter(table -> !table.wanted().isEmpty()).isPresent()) {
@@ -170,8 +173,8 @@ public final class Sharding {
   /**
    * Finds the timestamps of reads of one group, for nodes and clients that have no replica of it.
    *
-   * @throws UnavailableException if this node has none that can answer: if it asked others for
-   *     them, nodes could ask each other in a circle
+   * @throws UnavailableException if this node has no replica that can answer: if it asked other
+   *     nodes for the timestamps, nodes could ask each other in a circle
    */
   public TimestampSource timestampsOf(String group, ReadProto.Scope scope) {
     if (!group.equals(FIRST) && replicas.apply(group).isEmpty()) {
@@ -211,7 +214,7 @@ public final class Sharding {
     return catalog.known().map(RouteTable::furtherGroups).orElse(List.of());
   }
 
-  /** The routes, linearizable; empty while nobody has defined them. */
+  /** The routes, linearizable; empty while no routes are defined. */
   public Optional<Routes> routes() {
     return catalog.awaitNewest(Deadline.after(timeout)).map(RouteTable::routes);
   }
@@ -219,8 +222,9 @@ public final class Sharding {
   /**
    * Defines the routes, once for all nodes.
    *
-   * @throws GroupExistsException if others are defined, or were at first
-   * @throws io.kvorum.api.InvalidArgumentException if a group has a key that they give to another
+   * @throws GroupExistsException if other routes are defined, or were at first
+   * @throws io.kvorum.api.InvalidArgumentException if a group has a key that the routes give to
+   *     another group
    */
   public void define(Routes routes) {
     Deadline deadline = Deadline.after(timeout);
@@ -293,7 +297,8 @@ public final class Sharding {
   }
 
   /**
-   * A moment that is the same in all groups, and at which the routes were what the groups held.
+   * A moment that is the same in all groups, and at which the routes matched the ranges that the
+   * groups held.
    *
    * @throws UnavailableException if there is none before the deadline
    */
@@ -323,7 +328,7 @@ public final class Sharding {
             .distinct()
             .toList();
     if (groups.isEmpty()) {
-      return ""; // what is only noted still is done
+      return ""; // a move that is merely still noted is done
     }
     return "keys are moving to "
         + String.join(", ", groups)
@@ -347,7 +352,7 @@ public final class Sharding {
     return catalog.known().filter(table -> table.isRetired(group)).isPresent();
   }
 
-  /** Refuses the name of such a group. */
+  /** Refuses the name of a retired group. */
   public void checkNotRetired(String group) {
     if (isRetired(group)) {
       throw retired(group);

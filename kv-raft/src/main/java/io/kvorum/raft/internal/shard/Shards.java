@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /** The groups that hold the keys together, as this node reaches them. Thread-safe. */
 final class Shards implements AutoCloseable {
 
-  /** A group that takes longer to tell its newest timestamp may be lost. */
+  /** A group that takes longer to report its newest timestamp may be lost. */
   private static final long SILENT_MILLIS = 250;
 
   private final SingleGroup first;
@@ -53,8 +53,8 @@ final class Shards implements AutoCloseable {
 
   /**
    * @param first the group that holds the catalog
-   * @param replicas this node's replica of a group; empty if it has none that works
-   * @param elsewhere the way to a group of other nodes
+   * @param replicas this node's replica of a group; empty if the node has no working replica
+   * @param elsewhere the client of a group of other nodes
    * @param numbers the number by which the id of a transaction names a group
    */
   Shards(
@@ -90,7 +90,7 @@ final class Shards implements AutoCloseable {
                 : null);
   }
 
-  /** Finishes what nodes have left behind that are gone. */
+  /** Finishes the transactions that dead nodes have left behind. */
   void sweep() {
     for (String group : table().notes().retired()) {
       known.remove(group);
@@ -126,7 +126,7 @@ final class Shards implements AutoCloseable {
                     "no routes are defined: no group holds the keys yet", null));
   }
 
-  /** The first group, if it has routes: then its store and the sharded one are the same. */
+  /** The first group, if it has routes: then its store and the sharded store are the same. */
   Optional<SingleGroup> routedFirst() {
     return table().hasFirst() ? Optional.of(first) : Optional.empty();
   }
@@ -187,7 +187,7 @@ final class Shards implements AutoCloseable {
                 threads.readers()));
   }
 
-  /* The timestamp of a read may come from another group, while nobody writes to this one. */
+  /* The timestamp of a read may come from another group, while this group is idle. */
   private void letTimePass(GroupClient group, ReadOptions options, Deadline deadline) {
     long ts =
         options instanceof ReadOptions.At at
@@ -198,7 +198,7 @@ final class Shards implements AutoCloseable {
     }
   }
 
-  /** By its place among the groups; empty if there is none. */
+  /** A group by its place among the groups; empty if there is none. */
   Optional<Shard> get(int ordinal) {
     List<String> names = table().names();
     return ordinal < 0 || ordinal >= names.size() || table().isRetired(names.get(ordinal))
@@ -206,7 +206,10 @@ final class Shards implements AutoCloseable {
         : Optional.of(get(names.get(ordinal)));
   }
 
-  /** The same; one that this node does not know may have joined the store since it has looked. */
+  /**
+   * Finds a group by its ordinal. An unknown group may have joined the store since this node last
+   * read the catalog.
+   */
   CompletableFuture<Optional<Shard>> find(int ordinal, Deadline deadline) {
     Optional<Shard> known = get(ordinal);
     return known.isPresent() || ordinal < 0
@@ -234,8 +237,9 @@ final class Shards implements AutoCloseable {
   }
 
   /*
-   * This node may not have heard of a commit of another group yet, so it asks them all. One that is
-   * silent may have it. Then it is enough that the timestamp is over by the follower's own clock.
+   * This node may not have heard of a commit of another group yet, so it asks all groups. A silent
+   * group may have that commit. Then it is enough that the timestamp is over by the follower's own
+   * clock.
    */
   private CompletableFuture<Long> whenAnyHas(long ts, GroupClient follower, Deadline deadline) {
     CompletableFuture<Long> found = new CompletableFuture<>();

@@ -29,14 +29,14 @@ import org.jspecify.annotations.Nullable;
  * transaction on the keys is missing. If two collects are equal, all keys had these values at the
  * moment between them.
  *
- * If time has passed in a group, the read takes the second collect, and a third one validates it: the
- * commit records must show no change of the keys from the first to the third, whatever the size of
- * the ranges. Two collects are not enough, because an expiry leaves no commit record. The first one
- * could show a value beside a write that followed its expiry. The last one could lack the value, and
- * also a write that came before the expiry.
+ * If time has passed in a group, the read takes the second collect, and a third collect validates
+ * it: the commit records must show no change of the keys from the first to the third, regardless of
+ * the size of the ranges. Two collects are not enough, because an expiry leaves no commit record.
+ * The first collect could show a value beside a write that followed its expiry. The last collect
+ * could lack the value, and also a write that came before the expiry.
  *
- * A cursor needs one timestamp for all its groups. It takes the highest of the second collect, and
- * brings the other logs there before the third.
+ * A cursor needs one timestamp for all its groups. The cursor takes the highest timestamp of the
+ * second collect, and brings the other logs there before the third.
  *
  * Keys that change all the time defeat this. Then the leaders of the groups that are read hold up
  * their writes. The result is validated all the same, so a pause that ends early only costs an
@@ -44,18 +44,18 @@ import org.jspecify.annotations.Nullable;
  */
 
 /**
- * Finds timestamps at which some keys show one moment. It needs only the groups of these keys.
- * Equal reads that wait share a round. Thread-safe; never blocks.
+ * Finds timestamps at which some keys show one moment. A search needs only the groups of these
+ * keys. Equal reads that wait share a round. Thread-safe; never blocks.
  */
 final class Snapshots {
 
   /** How long each step of a round may take. */
   private static final Duration STEP = Duration.ofSeconds(5);
 
-  /** A round that has taken so long makes no further attempt without holding up writers. */
+  /** A round that has taken this long makes no further attempt without holding up writers. */
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A pause that is not ended lasts for this time, and that of so many attempts. */
+  /** A pause that is not ended lasts for this time, plus the time of a fixed number of attempts. */
   private static final Duration SHORTEST_PAUSE = Duration.ofMillis(500);
 
   private static final int ATTEMPTS_IN_PAUSE = 4;
@@ -96,16 +96,16 @@ final class Snapshots {
 
   /**
    * A timestamp for each group that holds some of the keys. Fails with {@link WrongShardException}
-   * if the table is an old one.
+   * if the table is outdated.
    *
-   * @param options count within one group; a read of several is linearizable
+   * @param options count within one group; a read of several groups is linearizable
    */
   CompletableFuture<Map<String, Long>> ofEach(
       RouteTable table, KeySet keys, ReadOptions options, Deadline deadline) {
     return find(new Question(keys.byGroup(table.routes()), false), options, deadline);
   }
 
-  /** The same with one timestamp for all these groups; there must be some keys. */
+  /** One timestamp for all groups that hold some of the keys; there must be some keys. */
   CompletableFuture<Long> ofAll(
       RouteTable table, KeySet keys, ReadOptions options, Deadline deadline) {
     Question question = new Question(keys.byGroup(table.routes()), true);
@@ -275,7 +275,7 @@ final class Snapshots {
           : shards.pushes().push(shard.access(), ts, Deadline.after(STEP));
     }
 
-    /* A change makes the third collect the first one of the next attempt. */
+    /* A change makes the third collect the first collect of the next attempt. */
     private CompletableFuture<Map<String, Long>> validate(
         Map<String, Long> first, Map<String, Long> shown, Map<String, Long> third, long from) {
       Deadline deadline = Deadline.after(STEP);
@@ -296,7 +296,8 @@ final class Snapshots {
           .collect(Collectors.toMap(group -> group, group -> ts));
     }
 
-    /* In a pause, keys change by transactions that a group decides which is not read. */
+    /* In a pause, keys change through transactions whose coordinator is not among the groups that
+     * are read. */
     private CompletableFuture<Map<String, Long>> again(Map<String, Long> first, long tookNanos) {
       fastestNanos = Math.min(fastestNanos, tookNanos);
       boolean isPaused = !pauses.isEmpty();
@@ -339,7 +340,7 @@ final class Snapshots {
               });
     }
 
-    /* A leader that does not hear this ends its pause by itself. */
+    /* A leader that misses this request ends its pause by itself. */
     private void resume() {
       pauses.forEach(
           (group, pause) -> {

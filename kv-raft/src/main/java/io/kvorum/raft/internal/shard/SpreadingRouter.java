@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 /*
  * Implementation notes. The first group gets its routes in its own log, before any key leaves it.
  * So a read of the group alone is right if the group has no routes afterwards, and a write is right
- * if the log takes it. Every other call is made again by the router of the sharded store.
+ * if the log accepts the write. Every other call is made again by the router of the sharded store.
  *
  * An asynchronous write can be made again only from a copy of its arrays. A process that is sure to
  * hear of the routes in time spares that copy, because no key leaves in the first seconds.
@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SpreadingRouter implements Router {
 
-  /** So long no key leaves the first group after it has got routes. */
+  /** For this time no key leaves the first group after the group has got routes. */
   static final long NOTICE_MILLIS = 3_000;
 
   private static final Duration BACKGROUND = Duration.ofSeconds(5);
@@ -75,7 +75,7 @@ public final class SpreadingRouter implements Router {
   private volatile @Nullable ShardRouter sharded;
 
   /**
-   * Of the first group.
+   * Creates the router of the first group.
    *
    * @param load gives the router of the sharded store; for a client it waits for the catalog
    */
@@ -127,7 +127,8 @@ public final class SpreadingRouter implements Router {
                 : CompletableFuture.completedFuture(Optional.empty()));
   }
 
-  /* For leases, which never wait. They repeat their step, and so this look if it fails. */
+  /* For leases, which never wait. They repeat their step, and thereby this check if the check
+   * fails. */
   private void look() {
     ShardRouter known = sharded;
     if (known != null) {
@@ -222,7 +223,7 @@ public final class SpreadingRouter implements Router {
     };
   }
 
-  /* An id that names no group is of a write to the first group alone. */
+  /* An id that names no group belongs to a write to the first group alone. */
   @Override
   public CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline) {
     return GroupIds.ordinal(id) < 0

@@ -26,7 +26,7 @@ final class StrayKeys {
 
   private StrayKeys() {}
 
-  /** Refuses first routes that give a key of this group to another one. */
+  /** Refuses first routes that give a key of this group to another group. */
   static void checkRoutes(Shard shard, Routes routes, Deadline deadline) {
     for (Routes.Part part : routes.parts(KeyRange.all())) {
       if (!part.group().equals(shard.name())) {

@@ -13,8 +13,8 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Brings the log of a group to a timestamp that another group of the store has come to, whatever
- * the clocks say. Thread-safe; never blocks.
+ * Brings the log of a group to a timestamp that another group of the store has reached, regardless
+ * of the clocks. Thread-safe; never blocks.
  *
  * @param isOfNode false for a client, on whose word no log leaps ahead of its clock
  */
@@ -41,7 +41,8 @@ record TimestampPush(boolean isOfNode) {
     return isOfNode ? Kind.LEAP : Kind.FOLLOW;
   }
 
-  /* A member that is to read at the timestamp asks the other groups whether one has come to it. */
+  /* A member that is to read at the timestamp asks the other groups whether any of them has reached
+   * it. */
   private static CompletableFuture<Boolean> throughMember(
       RemoteGroup group, long ts, Deadline deadline) {
     return group

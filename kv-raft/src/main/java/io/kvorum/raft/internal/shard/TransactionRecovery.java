@@ -20,13 +20,13 @@ import java.util.function.LongPredicate;
 
 /**
  * Finishes the transactions over several groups whose node is gone, for the groups that this node
- * leads. It leaves those alone that are young, because their node sees to them.
+ * leads. Young transactions are left alone, because their own node finishes them.
  */
 final class TransactionRecovery {
 
   static final Duration EVERY = Duration.ofSeconds(1);
 
-  /** So old is a transaction when somebody else takes care of it. */
+  /** The age at which another node takes a transaction over. */
   private static final long OLD_MILLIS = 2_000;
 
   /** After this, no prepare of a transaction is on its way to its coordinator any more. */
@@ -34,7 +34,7 @@ final class TransactionRecovery {
 
   private static final int AT_ONCE = 1_024;
 
-  /** No longer than until the next look, which asks again. */
+  /** No longer than until the next sweep, which asks again. */
   private static final Duration TIMEOUT = EVERY;
 
   private final LongFunction<Optional<GroupClient>> groups;
@@ -51,10 +51,10 @@ final class TransactionRecovery {
   }
 
   /**
-   * Looks once at one group.
+   * Sweeps one group once.
    *
    * @param silent the groups that did not answer, by number; they are not asked again, so that the
-   *     transactions of all others do not wait. This look adds its own
+   *     transactions of all others do not wait. This sweep adds the silent groups that it meets
    */
   void sweep(GroupClient group, Set<Long> silent) {
     if (!group.isLedHere()) {
@@ -103,7 +103,8 @@ final class TransactionRecovery {
                 });
   }
 
-  /* One that its coordinator has never heard of is aborted there first, so that it never will be more. */
+  /* A transaction that its coordinator has never heard of is aborted there first, so that it can
+   * never commit. */
   private void settleOld(GroupClient group, TransactionId id, long ageMillis, Set<Long> silent) {
     if (isRetired.test(
         id.high())) { // prepared by old routes, after all that it has decided had ended
@@ -133,7 +134,8 @@ final class TransactionRecovery {
     }
   }
 
-  /* Empty also if it has failed here: the transactions of the other groups do not wait for it. */
+  /* Empty also if the replica has failed here: the transactions of the other groups do not wait for
+   * it. */
   private Optional<GroupClient> replica(long group) {
     try {
       return groups.apply(group);

@@ -42,8 +42,9 @@ import org.jspecify.annotations.Nullable;
  * Commits one transaction in several groups: all of it or nothing.
  *
  * <ol>
- *   <li>Each group prepares its part: it checks what was read, and locks what was read and written.
- *   <li>One of them, the coordinator, commits. From then on the transaction is committed.
+ *   <li>Each group prepares its part: it validates the reads, and locks the keys that were read or
+ *       written.
+ *   <li>One group, the coordinator, commits. From then on the transaction is committed.
  *   <li>The others, the participants, commit. Then the coordinator may forget the transaction.
  * </ol>
  *
@@ -64,13 +65,13 @@ final class TwoPhaseCommit {
   /** In this time a group ends many transactions. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
 
-  /** How long a transaction that holds locks waits for those of others. */
+  /** How long a transaction that holds locks waits for the locks of other transactions. */
   private static final long LOCK_WAIT_MILLIS = 500;
 
   /** The coordinator prepares like the others if its last known commit is older. */
   private static final long RECENT_MILLIS = 2_000;
 
-  /** It does so too if something that was read may expire sooner. */
+  /** The coordinator also prepares if a value that was read may expire sooner. */
   private static final long LONG_LIFE_MILLIS = 8_000;
 
   private static final Backoff BACKOFF = Backoff.ofMillis(1, 16);
@@ -101,7 +102,7 @@ final class TwoPhaseCommit {
    * @param parts at least two, one of which writes; in the order of locking, which is by falling
    *     names of their groups
    * @param needsTimestamp whether the caller is told the commit
-   * @param refused is told the outcome with which a group has ended the transaction
+   * @param refused is called with the outcome with which a group has ended the transaction
    */
   TwoPhaseCommit(
       Map<Shard, TransactionRequest> parts,
@@ -246,7 +247,7 @@ final class TwoPhaseCommit {
         || outcome instanceof Outcome.AlreadyAborted
         || outcome instanceof Outcome.NotPrepared) {
       return WriteResults.startTooOld(
-          shard.lastCommitTs()); // its locks have expired, or what it has read
+          shard.lastCommitTs()); // its locks have expired, or values that it read
     } else if (PreparedLimit.isReasonOf(outcome)) {
       return new OverloadedException(
           "group "
@@ -282,9 +283,9 @@ final class TwoPhaseCommit {
   }
 
   /*
-   * A transaction waits for a lock only while it holds earlier groups and no later one. All have the same
-   * order of groups, so none waits in a circle. It never waits for a reservation, whose owner may need
-   * what it holds.
+   * A transaction waits for a lock only while it holds earlier groups and no later one. All
+   * transactions lock groups in the same order, so none waits in a circle. A transaction never
+   * waits for a reservation, whose owner may need its locks.
    */
   private boolean mayWait(List<Refusal> refusals) {
     String first = refusals.get(0).shard().name();
@@ -343,8 +344,9 @@ final class TwoPhaseCommit {
   }
 
   /*
-   * In the coordinator's time. Each group tells how long after its prepare nothing expires there that was
-   * read. All have prepared since this began, however their clocks differ.
+   * In the coordinator's time. Each group reports for how long after its prepare no value that was
+   * read there expires. All groups have prepared since this commit began, however their clocks
+   * differ.
    */
   private long decideBefore() {
     if (coordinatorsTs == 0) {
@@ -396,8 +398,8 @@ final class TwoPhaseCommit {
           .orTimeout(whole, deadline.remainingNanos(), TimeUnit.NANOSECONDS)
           .exceptionallyCompose(error -> CompletableFuture.failedFuture(unconfirmed(error)));
     }
-    // A read looks for parts that are not told yet, so a participant that is away need not hold the
-    // caller up.
+    // A read looks for parts that have not learnt the decision yet, so a participant that is away
+    // need not hold the caller up.
     return deadline
         .ticker()
         .completeOnTimeout(

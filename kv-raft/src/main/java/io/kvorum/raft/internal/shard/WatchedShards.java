@@ -15,8 +15,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The groups in which one watch reads. When a range of it goes to another group, nothing is read
- * beyond that moment before it is known which one.
+ * The groups in which one watch reads. When a part of the watched range moves to another group,
+ * nothing is read beyond that moment until the new group is known.
  */
 final class WatchedShards implements WatchedGroups {
 
@@ -56,11 +56,12 @@ final class WatchedShards implements WatchedGroups {
                       shard::lastCommitTs,
                       read -> resolved.quietTo(group, read)));
             });
-    // Each look may be a message. If the groups have changed since the last, areComplete tells.
+    // Each check may cost a message. If the groups have changed since the last check, areComplete
+    // tells.
     boolean isKnown =
         checkedVersion != 0 && table.version() == checkedVersion && writers.equals(watched);
     if (!isKnown) {
-      stamps = stampsOf(writers); // before the look at what they hold
+      stamps = stampsOf(writers); // before reading their ranges
       isKnown = table.parts(range).stream().allMatch(part -> isHeld(table, part));
     }
     checkedVersion = isKnown ? table.version() : 0;
@@ -72,7 +73,8 @@ final class WatchedShards implements WatchedGroups {
     return isKnown ? shares : List.of();
   }
 
-  /* By the group itself, and for as long as the table says: if not, the table is an old one. */
+  /* Whether the group itself says that it holds the part, and for as long as the table says. If
+   * not, the table is outdated. */
   private boolean isHeld(RouteTable table, RouteTable.Part part) {
     Shard shard = shards.get(part.group());
     long since = Math.max(table.since(part.keys()), shard.store().minRetainedTs());

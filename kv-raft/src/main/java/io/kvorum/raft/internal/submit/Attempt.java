@@ -21,8 +21,8 @@ import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One try to bring a command into the log: here, or through the leader. It tells its submission how
- * it has ended, once: applied, certainly in no log, or perhaps in one.
+ * One try to bring a command into the log: here, or through the leader. An attempt reports its end
+ * to its submission once: applied, certainly in no log, or perhaps in a log.
  */
 final class Attempt implements ProposalBatcher.Member {
 
@@ -40,7 +40,7 @@ final class Attempt implements ProposalBatcher.Member {
   }
 
   /**
-   * By this replica, which leads.
+   * An attempt by this replica, which leads.
    *
    * @param begun when the command was submitted, as System.nanoTime
    */
@@ -48,17 +48,20 @@ final class Attempt implements ProposalBatcher.Member {
     return new Attempt(owner, command, null, begun);
   }
 
-  /** By another replica. */
+  /** An attempt through another replica. */
   static Attempt through(Submission owner, CommandPart command, String leader) {
     return new Attempt(owner, command, leader, 0);
   }
 
-  /** The replica it is sent to; empty if it is proposed here. */
+  /** The replica that the command is sent to; empty if the command is proposed here. */
   Optional<String> leader() {
     return Optional.ofNullable(leader);
   }
 
-  /** The times of the entry that carried it; null unless it was applied, and proposed here. */
+  /**
+   * The times of the entry that carried the command; null unless the command was applied, and
+   * proposed here.
+   */
   @Nullable EntryTimes entry() {
     return entry;
   }
@@ -125,7 +128,7 @@ final class Attempt implements ProposalBatcher.Member {
 
   // ---- another replica leads -----------------------------------------------------------------
 
-  /** Sends it; the owner has said that it begins. */
+  /** Sends the command; the owner has confirmed that the attempt begins. */
   void send(LeaderRoute route, long timeoutMillis) {
     String peer = leader == null ? route.self() : leader;
     CompletableFuture<Void> unused =

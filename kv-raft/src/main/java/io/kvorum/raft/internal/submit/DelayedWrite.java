@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A write that is submitted only when something has come true. */
+/** A write that is submitted only when a condition holds. */
 final class DelayedWrite implements PendingWrite {
 
   private final CompletableFuture<Reply> reply = new CompletableFuture<>();

@@ -11,18 +11,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a part of the disk free: while less than the reserve is left, what would be written is
- * refused, before anything of it is. Reads of the store do not ask. Thread-safe.
+ * Keeps a part of the disk free: while less than the reserve is left, writes are refused before any
+ * of their bytes are written. Reads of the store do not ask. Thread-safe.
  */
 public final class DiskReserve {
 
   /*
    * Implementation notes. A write that meets a full disk is a failure: the replica stops, because
-   * nobody knows how much of it arrived. So the refusal must come before, while there is still room
-   * for all that was accepted already, and for what is written without being asked: table files,
-   * log segments, a checkpoint. The free space is read by the callers themselves, one of them every
-   * 50 ms; what the others write meanwhile is bounded by what may be in flight. No thread, no
-   * state to resume: the next reading that finds room lets writes pass again.
+   * it is unknown how much of the write reached the disk. So the refusal must come before, while
+   * there is still room for all accepted writes, and for background writes: table files, log
+   * segments, a checkpoint. The free space is read by the callers themselves, one of them every 50
+   * ms; the writes of the others meanwhile are bounded by the limit on bytes in flight. No thread,
+   * no state to resume: the next reading that finds room lets writes pass again.
    */
 
   private static final long READING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -40,9 +40,9 @@ public final class DiskReserve {
   private volatile boolean low;
 
   /**
-   * @param node as it stands in the log
-   * @param reserveBytes what must be left
-   * @param freeBytes tells what is left; 0 when that is not known
+   * @param node its name in the log
+   * @param reserveBytes the space that must stay free
+   * @param freeBytes returns the free space; 0 when that is not known
    */
   public DiskReserve(String node, long reserveBytes, LongSupplier freeBytes) {
     this.node = node;
@@ -103,7 +103,7 @@ public final class DiskReserve {
     return free - Math.min(reserveBytes / 4, HIGHEST_FLOOR_BYTES);
   }
 
-  /** Reads what is left, unless somebody has just done so. */
+  /** Reads the free space, unless another caller has just done so. */
   public void look() {
     long now = Ticker.SYSTEM.nanos();
     long next = nextReading.get();
@@ -128,12 +128,12 @@ public final class DiskReserve {
     }
   }
 
-  /** What the newest reading found, in bytes. */
+  /** The free space at the newest reading, in bytes. */
   public long freeBytes() {
     return free;
   }
 
-  /** What must be left, in bytes. */
+  /** The space that must stay free, in bytes. */
   public long reserveBytes() {
     return reserveBytes;
   }

@@ -36,7 +36,7 @@ final class GatedCommand implements ProposalGate {
     passed = true;
   }
 
-  /** Whether it may be in the log. */
+  /** Whether the command may be in the log. */
   boolean passed() {
     return passed;
   }
@@ -51,7 +51,7 @@ final class GatedCommand implements ProposalGate {
    * The times of its entry, which is applied now.
    *
    * @param begun when the first of its commands was submitted, as System.nanoTime
-   * @return null if it was not told of the commit
+   * @return null if this gate was not told of the commit
    */
   @Nullable EntryTimes times(long begun) {
     long then = committed;

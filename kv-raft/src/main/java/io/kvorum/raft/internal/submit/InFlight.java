@@ -6,9 +6,9 @@ import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
 
 /**
- * How much is under way on a node. Invariants: (1) neither count is ever negative or above its
- * limit, except that one request larger than the byte limit may run alone; (2) what was entered is
- * left exactly once.
+ * The requests and bytes in flight on a node. Invariants: (1) neither count is ever negative or
+ * above its limit, except that one request larger than the byte limit may run alone; (2) each
+ * request that enters leaves exactly once.
  */
 final class InFlight {
 
@@ -54,7 +54,7 @@ final class InFlight {
     bytes -= size;
   }
 
-  /** What is counted in now, and the limits. */
+  /** The current counts, and the limits. */
   synchronized NodeStatistics.InFlight now() {
     return new NodeStatistics.InFlight(requests, maxRequests, bytes, maxBytes);
   }

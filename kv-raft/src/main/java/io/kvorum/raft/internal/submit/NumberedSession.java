@@ -6,7 +6,7 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session of this node in the log: numbers writes, and keeps what was acknowledged.
+ * One session of this node in the log: numbers writes, and tracks the acknowledged numbers.
  * Thread-safe.
  *
  * <p>Invariants: (1) a number is given out once; (2) the floor never passes a number that is under
@@ -66,7 +66,7 @@ final class NumberedSession {
     finish(ticket);
   }
 
-  /** The caller does not know what becomes of the write, and may ask. */
+  /** The caller does not know the outcome of the write, and may ask. */
   synchronized void inDoubt(Ticket ticket) {
     underWay--;
     inDoubt++;
@@ -105,7 +105,7 @@ final class NumberedSession {
     return underWay > 0;
   }
 
-  /** Whether nobody needs its outcomes: nothing is under way or in doubt. */
+  /** Whether no caller needs the session's outcomes: no write is under way or in doubt. */
   synchronized boolean isSettled() {
     return underWay == 0 && inDoubt == 0;
   }

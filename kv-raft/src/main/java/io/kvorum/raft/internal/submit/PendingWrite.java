@@ -19,9 +19,9 @@ public interface PendingWrite {
   CompletableFuture<Reply> reply();
 
   /**
-   * Ends the call before its deadline, because nobody waits for it any more.
+   * Ends the call before its deadline, because no caller waits for it any more.
    *
-   * @return what its caller is to be told
+   * @return the exception for its caller
    */
   KvException giveUp(String why, @Nullable Throwable cause);
 

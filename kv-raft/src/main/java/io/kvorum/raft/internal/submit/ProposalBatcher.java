@@ -24,46 +24,49 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. An entry costs an append, a message to each follower, an fsync shared by few,
- * and an apply, nearly whatever is in it; so commands that come together travel together. While
- * nothing is under way a command is proposed at once. Beside one entry a second one is proposed as
- * soon as it carries as many commands as the first; when an entry completes, whatever has gathered
- * goes. So few writers never wait for company, and the groups of many grow to a half of them each. A
- * second entry of any size would nearly always be of the one or two writers who were answered first
- * when an entry completes, and the rest would wait for it. What fills a group already would gain
- * nothing by waiting, and does not.
+ * Implementation notes. An entry costs an append, a message to each follower, an fsync shared by
+ * few, and an apply, almost regardless of its content; so commands that come together travel
+ * together. While nothing is under way a command is proposed at once. Beside one entry a second
+ * entry is proposed as soon as it carries as many commands as the first; when an entry completes,
+ * all gathered commands are proposed. So few writers never wait for company, and with many writers
+ * each batch grows to half of them. A second entry of any size would nearly always hold only the
+ * one or two writers who were answered first when an entry completes, and the rest would wait for
+ * it. A full batch would gain nothing by waiting, and does not wait.
  *
  * That rule suits a busy processor. Where an entry mostly waits, for a long network or a slow disk,
- * a further one is proposed after each fraction of that time, or after each fsync, see Pacing.
+ * a further entry is proposed after each fraction of that time, or after each fsync, see Pacing.
  *
- * A command is taken into a group just before the group is proposed. From then on it counts as perhaps
- * in the log; if the server refuses the group at its gate, it certainly is not.
+ * A command is taken into a batch just before the batch is proposed. From then on the command
+ * counts as perhaps in the log; if the server refuses the batch at its gate, the command certainly
+ * is in no log.
  *
- * A pause serves reads over several groups, see io.kvorum.raft.internal.shard. It begins between two entries.
+ * A pause serves reads over several groups, see io.kvorum.raft.internal.shard. A pause begins
+ * between two entries.
  */
 
 /**
  * Puts commands that come together into one log entry on the leader.
  *
- * <p>Invariants: (1) a command is in at most one group at a time; (2) every member is answered once
- * for each time it was taken; (3) a group of several is no longer than the limit of groups; (4) a
- * command that the state machine refuses is refused alone; (5) each member of a group of several is
+ * <p>Invariants: (1) a command is in at most one batch at a time; (2) every member is answered once
+ * for each time it was taken; (3) a batch of several commands is no longer than the batch limit;
+ * (4) a command that the state machine refuses is refused alone; (5) each member of such a batch is
  * exactly one request, so the outcomes of an entry are in the order of its members.
  */
 final class ProposalBatcher {
 
   /**
-   * How many entries are under way at most, unless they fill a group or are paced: one that is
-   * being fsynced, and the next. With more of them the same commands are spread over more fsyncs.
+   * How many entries are under way at most, unless they carry a full batch or are paced: one that
+   * is being fsynced, and the next. With more entries the same commands are spread over more
+   * fsyncs.
    */
   static final int OUTSTANDING = 2;
 
   private static final int MAX_COMMANDS = 1_024;
 
   /**
-   * How long a group of several is at most, in use; a longer command goes alone. Just below a MiB,
-   * because an entry becomes one array on every follower, and G1 gives an array that is longer than
-   * its region, which is a MiB in a small heap, a second one for itself.
+   * The largest batch of several commands that is used; a longer command goes alone. Just below a
+   * MiB, because an entry becomes one array on every follower, and G1 gives an array that is longer
+   * than its region, which is a MiB in a small heap, a second region for itself.
    */
   static final int GROUP_BYTES = 1_000_000;
 
@@ -80,18 +83,18 @@ final class ProposalBatcher {
   private final Pacing pacing = new Pacing();
   private long lastProposed;
   private boolean hasAlarm;
-  private boolean proposing; // a thread is at it, and looks again before it leaves
+  private boolean proposing; // a thread is proposing, and checks again before it leaves
   private final ArrayDeque<Member> passing = new ArrayDeque<>();
   private int pauses;
   private final List<CompletableFuture<@Nullable Void>> quiet = new ArrayList<>();
 
-  /** While there is a pause: what it lets through of all that comes. */
+  /** During a pause: the test for the commands that may pass. */
   private volatile @Nullable Predicate<ByteString> passes;
 
   /**
    * @param proposer hands a command to the Raft server; never throws
-   * @param maxBytes of a group of several
-   * @param observer is told the times of each entry that was applied
+   * @param maxBytes of a batch of several commands
+   * @param observer is called with the times of each entry that was applied
    */
   ProposalBatcher(
       Function<ProposalGate, CompletableFuture<RaftClientReply>> proposer,
@@ -109,7 +112,7 @@ final class ProposalBatcher {
 
     CommandPart command();
 
-    /** When it was submitted, as System.nanoTime. */
+    /** When the command was submitted, as System.nanoTime. */
     long begun();
 
     /**
@@ -120,16 +123,16 @@ final class ProposalBatcher {
     boolean take();
 
     /**
-     * It is applied.
+     * The command is applied.
      *
      * @param entry the times of the entry that carried it; null if they are not known
      */
     void applied(Reply reply, @Nullable EntryTimes entry);
 
-    /** It is in no log, and was refused for this reason. */
+    /** The command is in no log, and was refused for this reason. */
     void refused(@Nullable Throwable why);
 
-    /** It may be in the log, and may commit. */
+    /** The command may be in the log, and may commit. */
     void lost(@Nullable Throwable why);
   }
 
@@ -149,10 +152,10 @@ final class ProposalBatcher {
   }
 
   /**
-   * Holds up what comes from now on, until {@link #resume} was called as often as this.
+   * Holds up all later commands, until {@link #resume} was called as often as this method.
    *
    * @param lets tells which of the commands that come are proposed all the same, each by itself
-   * @return completes when what was under way has ended, however it ends
+   * @return completes when the entries in flight have ended, with any outcome
    */
   CompletableFuture<@Nullable Void> pause(Predicate<ByteString> lets) {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
@@ -255,7 +258,7 @@ final class ProposalBatcher {
         : isDue(spacing);
   }
 
-  /* Whether the next overlapping entry is due. For one that is due later there is an alarm. */
+  /* Whether the next overlapping entry is due. For an entry that is due later there is an alarm. */
   private boolean isDue(long spacing) {
     if (outstanding >= Pacing.MOST || waiting.isEmpty()) {
       return false;
@@ -328,7 +331,7 @@ final class ProposalBatcher {
     } else if (proposal.passed()) {
       group.forEach(member -> member.lost(trouble));
     } else if (trouble instanceof StateMachineException && group.size() > 1) {
-      // One of them is not to the state machine's liking; the others must not suffer for it.
+      // The state machine refuses one of the commands; the others must not fail with it.
       synchronized (this) {
         outstanding += group.size();
         commandsUnderWay += group.size();

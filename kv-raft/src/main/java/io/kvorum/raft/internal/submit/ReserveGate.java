@@ -31,7 +31,7 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
   /**
    * Asks for room for a command, which is decoded only while the disk is low.
    *
-   * @throws io.kvorum.api.DiskFullException if there is none
+   * @throws io.kvorum.api.DiskFullException if there is no room
    */
   void check(Submission.Kind kind, ByteString content) {
     if (kind.isUrgent()) {

@@ -25,27 +25,27 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One command on its way into the log. {@link SubmissionState} knows how far it has come.
+ * One command on its way into the log. {@link SubmissionState} knows its progress.
  *
- * <p>Invariants: (1) only the end of the current attempt leads to the next one; an earlier one that
- * was given up can still bring the outcome; (2) the result is UnavailableException, or a refusal
- * before the log, only if the command is in no log and never will be; (3) a command that may be in
- * a log is tried again only with its number, or if it does no harm twice; (4) it counts as in
- * flight until it is settled and no attempt is under way.
+ * <p>Invariants: (1) only the end of the current attempt leads to the next attempt; an earlier
+ * attempt that was given up can still bring the outcome; (2) the result is UnavailableException, or
+ * a refusal before the log, only if the command is in no log and never will be; (3) a command that
+ * may be in a log is tried again only with its number, or if it does no harm twice; (4) the command
+ * counts as in flight until it is settled and no attempt is under way.
  */
 final class Submission extends OpenCalls.Call implements PendingWrite {
 
-  /** What is submitted. */
+  /** The kind of a submitted command. */
   enum Kind {
     /** A request that gets a number here, and is tried again with it until its deadline. */
     NUMBERED,
     /** A command that may be tried again as it is. */
     REPEATABLE,
-    /** The same, which passes while the disk is low. */
+    /** A repeatable command that passes while the disk is low. */
     URGENT,
     /** A command from another replica, which tries again itself: proposed here, at most once. */
     FORWARDED,
-    /** The same, which passes while the disk is low. */
+    /** A forwarded command that passes while the disk is low. */
     FORWARDED_URGENT;
 
     boolean isForwarded() {
@@ -104,7 +104,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     if (progress.isSettled()) {
       return;
     }
-    if (deadline.hasPassed()) { // the alarm is late, or was: what begins now could not end in time
+    if (deadline.hasPassed()) { // the alarm is late, or was: a new attempt could not end in time
       expire();
       return;
     }
@@ -164,7 +164,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     submitter.scheduler().later(pause, this::attempt);
   }
 
-  /** Looks whether the current attempt hangs at a replica that does not lead any more. */
+  /** Checks whether the current attempt hangs at a replica that does not lead any more. */
   void look(Optional<String> leader) {
     if (progress.leave(leader)) {
       attempt();
@@ -173,7 +173,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
 
   // ---- the number ----------------------------------------------------------------------------
 
-  /* Null if it has no number. */
+  /* The command; null if the submission has no number. */
   private @Nullable CommandPart command() {
     if (kind != Kind.NUMBERED) {
       return CommandPart.of(content);
@@ -198,7 +198,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     return take(ticket) ? ticket : null;
   }
 
-  /* False if it is settled, and needs no number any more. */
+  /* False if the submission is settled, and needs no number any more. */
   private boolean take(Ticket ticket) {
     boolean needed = progress.take(ticket);
     if (!needed) {
@@ -234,7 +234,8 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     }
   }
 
-  /* The session refused this attempt, so it has no effect; and every other one from now on. */
+  /* The session refused this attempt, so it has no effect; the session refuses every later attempt
+   * too. */
   private void expired(Attempt attempt) {
     Ticket ticket = progress.ticket();
     if (ticket != null) {
@@ -252,7 +253,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   /**
    * The attempt is about to be proposed: from now on it may be in the log.
    *
-   * @return false: it was given up meanwhile
+   * @return false: the attempt was given up meanwhile
    */
   boolean begins(Attempt attempt) {
     return progress.begin(attempt);
@@ -283,7 +284,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   /**
    * The attempt is in no log and never will be.
    *
-   * @param refusal what to tell the caller; null if another attempt may be made
+   * @param refusal the exception for the caller; null if another attempt may be made
    */
   void refused(Attempt attempt, @Nullable RuntimeException refusal, String why) {
     release();
@@ -335,9 +336,9 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
             null);
   }
 
-  /* As if never proposed if that is certain, else with an unknown outcome. */
+  /* Ends the call as never proposed if that is certain, else with an unknown outcome. */
   private KvException end(KvException ifNowhere, String why, @Nullable Throwable cause) {
-    boolean first = progress.settle(); // first: what is not begun now never will be
+    boolean first = progress.settle(); // first: no attempt can begin afterwards
     KvException error = progress.mayBeInLog() ? unknownOutcome(why, cause) : ifNowhere;
     if (first) {
       settle(null, error);
@@ -358,7 +359,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
         : new OutcomeUnknownException(why, ticket.id(), cause);
   }
 
-  /* A refusal before the log: the last word only if no earlier attempt can contradict it. */
+  /* A refusal before the log: final only if no earlier attempt can contradict it. */
   private void refuse(RuntimeException refusal) {
     if (progress.settleUnlessInDoubt()) {
       settle(null, refusal);

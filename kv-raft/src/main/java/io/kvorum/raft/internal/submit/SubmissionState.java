@@ -6,12 +6,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a submission has come: what is true of it at one moment, changed under one lock. Calls
- * nobody. Thread-safe.
+ * The progress of a submission, changed under one lock. Calls no other object. Thread-safe.
  *
- * <p>Invariants: (1) at most one attempt is the current one, and none after it is settled; (2) it
- * is settled once; (3) it may be in a log only if the current attempt has begun or an earlier one
- * was left in doubt, and doubt is never taken back.
+ * <p>Invariants: (1) at most one attempt is the current one, and none after the submission is
+ * settled; (2) the submission is settled once; (3) the command may be in a log only if the current
+ * attempt has begun or an earlier attempt was left in doubt, and doubt is never taken back.
  */
 final class SubmissionState {
 
@@ -32,7 +31,7 @@ final class SubmissionState {
     return ticket;
   }
 
-  /** Takes a number; false if it is settled and needs none any more. */
+  /** Takes a number; false if the submission is settled and needs no number any more. */
   synchronized boolean take(Ticket found) {
     if (settled) {
       return false;
@@ -45,7 +44,7 @@ final class SubmissionState {
    * The session refused this attempt. Forgets number and attempt, if the attempt was the only one
    * that could have had an effect.
    *
-   * @return whether it may go on with another number
+   * @return whether the submission may go on with another number
    */
   synchronized boolean forgetNumber(Attempt attempt) {
     if (settled || doubt || current != attempt) {
@@ -58,7 +57,7 @@ final class SubmissionState {
 
   // ---- attempts ------------------------------------------------------------------------------
 
-  /** Makes an attempt the current one; false if it is settled. */
+  /** Makes an attempt the current one; false if the submission is settled. */
   synchronized boolean next(Attempt attempt, boolean begins) {
     if (settled) {
       return false;
@@ -108,13 +107,13 @@ final class SubmissionState {
     begun = false;
   }
 
-  /** Notes why it has to wait; for how long. */
+  /** Records why the submission has to wait, and returns for how long. */
   synchronized long pauseFor(String why) {
     trouble = why;
     return BACKOFF.nanos(retries++);
   }
 
-  /** Why it had to wait the last time. */
+  /** Why the submission had to wait the last time. */
   synchronized String trouble() {
     return trouble;
   }
@@ -129,14 +128,14 @@ final class SubmissionState {
     return doubt || begun;
   }
 
-  /** Settles it; false if it was so before. */
+  /** Settles the submission; false if it was settled before. */
   synchronized boolean settle() {
     boolean first = !settled;
     settled = true;
     return first;
   }
 
-  /** Settles it unless an earlier attempt may be in a log. */
+  /** Settles the submission unless an earlier attempt may be in a log. */
   synchronized boolean settleUnlessInDoubt() {
     return !doubt && settle();
   }

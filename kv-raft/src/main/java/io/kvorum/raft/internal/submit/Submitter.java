@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Brings commands into the log, wherever the leader is. Thread-safe; never blocks for long.
  *
- * <p>What is submitted ends, on a thread that must not be held up, with the state machine's reply,
- * or with one of: UnavailableException (never proposed), OutcomeUnknownException (perhaps
- * proposed), InvalidArgumentException, DiskFullException when it is the leader's disk,
- * OverloadedException when it is the leader's load, or what {@link #stop} was given.
+ * <p>A submission ends, on a thread that must not be held up, with the state machine's reply, or
+ * with one of: UnavailableException (never proposed), OutcomeUnknownException (perhaps proposed),
+ * InvalidArgumentException, DiskFullException when it is the leader's disk, OverloadedException
+ * when it is the leader's load, or the exception that was given to {@link #stop}.
  */
 public final class Submitter {
 
@@ -58,7 +58,7 @@ public final class Submitter {
    * @param maxBytes how many bytes of commands may be under way
    * @param maxCommandBytes the longest command
    * @param sessionTimeToLive how long a session lives without a sign of life
-   * @param observer is told the times of each entry that this replica brings through the log
+   * @param observer is called with the times of each entry that this replica brings through the log
    */
   public Submitter(
       LeaderRoute route,
@@ -99,8 +99,8 @@ public final class Submitter {
   }
 
   /**
-   * As {@link #write}, once something has come true. Writes that wait so have the same limits as
-   * those under way, but are counted apart: they must not keep out the writes that need not wait.
+   * As {@link #write}, once a condition holds. Waiting writes have the same limits as writes in
+   * flight, but are counted apart: they must not keep out the writes that need not wait.
    *
    * @param condition asked only if the write may wait; must end by the deadline, and not throw
    * @throws OverloadedException if too much is waiting
@@ -112,7 +112,7 @@ public final class Submitter {
   }
 
   /**
-   * The same for a request that is known only then.
+   * Submits a write later, with a request that is known only after the wait.
    *
    * @param heldBytes of memory that the write takes while it waits
    */
@@ -148,7 +148,7 @@ public final class Submitter {
   }
 
   /**
-   * Submits a command for another replica, if this one leads; at most once. Throws as {@link
+   * Submits a command for another replica, if this replica leads; at most once. Throws as {@link
    * #write}.
    */
   public CompletableFuture<Reply> submitHere(ByteString command, Deadline deadline) {
@@ -165,16 +165,16 @@ public final class Submitter {
   }
 
   /**
-   * Submits a batch of a lease. It is taken while too much is under way, too: a lease has one batch
-   * under way at a time, and loses its locks if that waits.
+   * Submits a batch of a lease. The batch is accepted even beyond the in-flight limits: a lease has
+   * one batch under way at a time, and loses its locks if that waits.
    */
   public CompletableFuture<Reply> lease(ByteString command, Deadline deadline) {
     return beside(command, deadline);
   }
 
   /**
-   * Submits a short command that others wait for, see {@link Urgency}. It is taken while too much
-   * is under way, too, and while the disk is low.
+   * Submits a short command that others wait for, see {@link Urgency}. The command is accepted even
+   * beyond the in-flight limits, and while the disk is low.
    */
   public CompletableFuture<Reply> urgent(ByteString command, Deadline deadline) {
     return beside(Submission.Kind.URGENT, command, deadline);
@@ -227,14 +227,14 @@ public final class Submitter {
   private void look() {
     Optional<String> leader = route.leader();
     open.all().forEach(submission -> submission.look(leader));
-    looks.set(false); // first: what begins from now on looks to itself
+    looks.set(false); // first: a later submission schedules its own check
     if (!open.isEmpty()) {
       lookLater();
     }
   }
 
   /**
-   * Holds up what this replica would propose as the leader, until {@link #resume}.
+   * Holds up the commands that this replica would propose as the leader, until {@link #resume}.
    *
    * @param passes tells which urgent requests are proposed all the same
    * @return completes when nothing is under way any more
@@ -248,14 +248,14 @@ public final class Submitter {
     groups.resume();
   }
 
-  /** Refuses everything from now on, and settles what is under way. */
+  /** Refuses everything from now on, and settles the pending submissions. */
   public void stop(Supplier<KvException> reason) {
     stopped = reason;
     open.all().forEach(submission -> submission.stop(reason.get()));
     turns.stop();
   }
 
-  /** How much is under way, and may be. */
+  /** The requests and bytes in flight, and their limits. */
   public NodeStatistics.InFlight inFlight() {
     return inFlight.now();
   }

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets nodes take turns on a key. The leader grants them from memory, first to the node with the
- * oldest call. Nodes tell ages, not times, so no clocks are compared. A grant is advice: the state
- * machine still checks every transaction. So a node goes on without one when the leader is away, is
- * too old to know turns, or does not answer. Thread-safe; never blocks.
+ * oldest call. Nodes report ages, not times, so no clocks are compared. A grant is advice: the
+ * state machine still checks every transaction. So a node goes on without one when the leader is
+ * away, is too old to know turns, or does not answer. Thread-safe; never blocks.
  */
 final class TurnGrants {
 
@@ -63,7 +63,7 @@ final class TurnGrants {
     return requests.isEmpty() && contended.isEmpty();
   }
 
-  /** Whether a node is known to want turns on the key. */
+  /** Whether any node is known to want turns on the key. */
   boolean isWanted(ByteString key) {
     return requests.containsKey(key) || contended.containsKey(key);
   }
@@ -137,7 +137,7 @@ final class TurnGrants {
     if (isFirst) {
       all.granted = number;
       all.lapse = scheduler.after(Turns.LONGEST_NANOS, () -> end(key, number));
-      grant.complete(new PeerAnswer.Done()); // nothing hangs on it yet
+      grant.complete(new PeerAnswer.Done()); // it has no dependents yet
     }
     return grant;
   }

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 /*
  * Implementation notes. The callers of a node queue by key, and the node asks the leader for a turn
  * on behalf of the queue. A turn serves as many callers as wait when it begins, so nodes get shares
- * like their numbers of callers.
+ * in proportion to their numbers of callers.
  *
  * If each caller waited for the commit before it, a key would take one commit for each round of the
- * log, and fewer at a follower. So a caller may hand its submitted writes to the next one, which runs
- * at once on top of them; the state machine checks that they came true. The commits of a turn then
- * share a few entries.
+ * log, and fewer at a follower. So a caller may hand its submitted writes to the next caller, which
+ * runs at once on top of these writes; the state machine checks that they came true. The commits of
+ * a turn then share a few entries.
  */
 
 /**
@@ -40,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Turns {
 
-  /** After this time a turn ends, whatever its callers do. */
+  /** After this time a turn ends, regardless of its callers. */
   public static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long a turn takes on further callers, once its first one is through. */
+  /** How long a turn takes on further callers, once its first caller is through. */
   private static final long OPEN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final int MOST_CALLERS = 128;
@@ -71,7 +71,7 @@ public final class Turns {
    * The state that the callers before a place leave behind if all of them commit.
    *
    * @param readTs the snapshot that they have read
-   * @param writes what they have submitted, one for each key
+   * @param writes their submitted writes, one for each key
    */
   public record Pending(long readTs, List<Mutation> writes) {}
 
@@ -101,7 +101,7 @@ public final class Turns {
    *
    * @param since when its call began, as System.nanoTime
    * @param takesPending whether it can run on top of writes that are not committed yet
-   * @param patienceNanos after this time it goes on out of turn
+   * @param patienceNanos after this time the caller goes on out of turn
    */
   public Place join(byte[] key, long since, boolean takesPending, long patienceNanos) {
     ByteString wanted = ByteString.copyFrom(key);
@@ -183,7 +183,8 @@ public final class Turns {
     /**
      * The caller has submitted its transaction.
      *
-     * @param pending what the next caller may run on top of; null: it waits for the outcome
+     * @param pending the writes on top of which the next caller may run; null: that caller waits
+     *     for the outcome
      */
     public void leave(CompletableFuture<?> outcome, @Nullable Pending pending) {
       left.complete(new Submitted(outcome, pending));

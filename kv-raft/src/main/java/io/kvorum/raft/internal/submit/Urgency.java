@@ -7,8 +7,8 @@ import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Tells which commands nothing may hold up: short ones that let time pass, or end a transaction of
- * several groups. Others wait for them, and they do no harm twice.
+ * Recognises the commands that nothing may hold up: short commands that let time pass, or end a
+ * transaction of several groups. Other callers wait for these commands, and they are idempotent.
  */
 final class Urgency {
 
@@ -19,7 +19,7 @@ final class Urgency {
   /**
    * Whether a command is urgent.
    *
-   * @param allowed of those requests that are
+   * @param allowed further restricts the urgent requests
    */
   static boolean is(ByteString command, Predicate<Request> allowed) {
     if (command.size() > LONGEST_BYTES) {

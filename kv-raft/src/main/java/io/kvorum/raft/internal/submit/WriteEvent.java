@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * A slow write in a recording of JDK Flight Recorder. The recording's settings can name another
  * threshold: {@code io.kvorum.Write#threshold=20ms}.
  *
- * <p>A write that enters at a follower is an event there, without the times of the stages, and one
- * on the leader, with them.
+ * <p>A write that enters at a follower is an event there, without the times of the stages, and an
+ * event on the leader, with these times.
  */
 @Name("io.kvorum.Write")
 @Label("Write")

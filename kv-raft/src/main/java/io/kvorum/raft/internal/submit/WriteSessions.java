@@ -27,17 +27,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * Implementation notes. A node has one session for new writes. It is opened by the first write, and
- * kept alive until no write came for its time to live; the next write then opens another one. A
- * session with an outcome in doubt is kept alive for as long as the node runs. A session's window is
- * used up when one number, under way or in doubt, has more than a window of later ones: then
- * it is retired and another one is opened, at the price of two entries for thousands of writes. So there
- * is no bound on the writes of a node but InFlight, and an outcome in doubt stays until its session
- * expires or RETIRED later sessions were retired.
+ * Implementation notes. A node has one session for new writes. The session is opened by the first
+ * write, and kept alive until no write came for its time to live; the next write then opens another
+ * session. A session with an outcome in doubt is kept alive for as long as the node runs. A
+ * session's window is used up when one number, under way or in doubt, has more than a window of
+ * later numbers: then the session is retired and another session is opened, at the price of two
+ * entries for thousands of writes. So there is no bound on the writes of a node but InFlight, and
+ * an outcome in doubt stays until its session expires or RETIRED later sessions were retired.
  *
- * Times here are this host's; the session expires by the time of the log. Where they disagree, a session
- * is given up too early, which costs an entry, or its requests are answered SessionUnknown, which
- * Submission deals with.
+ * Times here are this host's; the session expires by the time of the log. Where they disagree, a
+ * session is given up too early, which costs an entry, or its requests are answered SessionUnknown,
+ * which Submission deals with.
  */
 
 /**
@@ -98,8 +98,8 @@ public final class WriteSessions {
   }
 
   /**
-   * A number for a write, at once while a session is open. The future fails with what opening one
-   * failed with, or when the sessions are closed.
+   * A number for a write, at once while a session is open. The future fails with the error of
+   * opening a session, or when the sessions are closed.
    */
   CompletableFuture<Ticket> ticket() {
     Ticket ticket = poll();
@@ -244,7 +244,8 @@ public final class WriteSessions {
 
   // ---- ends ----------------------------------------------------------------------------------
 
-  /* Retired sessions that nobody needs, and the oldest of those in doubt if there are too many. */
+  /* Retired sessions that no caller needs, and the oldest of those in doubt if there are too many.
+   * */
   private void collectEnds(List<NumberedSession> ends) {
     retired.stream().filter(NumberedSession::isSettled).forEach(ends::add);
     retired.removeAll(ends);
@@ -258,16 +259,16 @@ public final class WriteSessions {
     }
   }
 
-  /* One that does not end so expires. */
+  /* A session that is not ended this way expires. */
   private void end(NumberedSession session) {
     CompletableFuture<Outcome> unused = submit(new Request.CloseSession(session.id()), END_TIMEOUT);
   }
 
   /**
-   * Gives out no number any more, and ends the sessions in the log that owe nobody an answer; the
-   * others expire by themselves.
+   * Gives out no number any more, and ends the sessions in the log that owe no caller an answer;
+   * the others expire by themselves.
    *
-   * @param reason what whoever asks for a number is told
+   * @param reason the exception for later callers that ask for a number
    * @param patience how long to wait for that
    */
   public void close(Supplier<KvException> reason, Duration patience) {

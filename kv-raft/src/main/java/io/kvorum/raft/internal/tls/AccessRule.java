@@ -30,7 +30,7 @@ public final class AccessRule {
   /**
    * This rule with further hosts that have a right.
    *
-   * @throws InvalidArgumentException if one is no name, address or wildcard
+   * @throws InvalidArgumentException if a host is no name, address or wildcard
    */
   public AccessRule allowing(Right right, String... more) {
     ArgumentChecks.notNull(more, "hosts");

@@ -21,7 +21,7 @@ public record CertificateNames(List<String> hosts) {
   private static final int DNS = 2;
   private static final int IP = 7;
 
-  /** Those of a certificate; none when its names cannot be read. */
+  /** The names of a certificate; none when its names cannot be read. */
   public static CertificateNames of(X509Certificate certificate) {
     List<String> hosts = new ArrayList<>();
     try {
@@ -32,7 +32,7 @@ public record CertificateNames(List<String> hosts) {
         }
       }
     } catch (CertificateParsingException e) {
-      hosts.clear(); // speaks for nobody
+      hosts.clear(); // speaks for no host
     }
     return new CertificateNames(List.copyOf(hosts));
   }

@@ -27,10 +27,10 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * What is shown to others, and who is believed, at one moment.
+ * The certificate to present and the authorities to trust, at one moment.
  *
  * @param keys hold the certificate and its key
- * @param trust believes the authorities
+ * @param trust trusts the authorities
  */
 record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
 
@@ -45,8 +45,8 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
   /**
    * Reads the three files and checks them as a whole.
    *
-   * @param name of this reading, and of no other one
-   * @throws InvalidArgumentException if another replica with the same authorities would not believe
+   * @param name of this reading, and of no other reading
+   * @throws InvalidArgumentException if another replica with the same authorities would not trust
    *     the certificate, or a file cannot be read; the message names the cause
    */
   static Credentials read(Path certificate, Path key, Path authorities, String name) {
@@ -71,7 +71,7 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
     return credentials;
   }
 
-  /** Why they do not prove that a process runs on a host; empty when they do. */
+  /** Why these credentials do not prove that a process runs on a host; empty when they do. */
   Optional<String> flaw(String host) {
     List<X509Certificate> chain = chain();
     if (chain.isEmpty()) {
@@ -82,7 +82,7 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
         : Optional.of(Distrust.ofHost(chain.get(0), host));
   }
 
-  /** The certificate, then those between it and its authority; empty when there is none. */
+  /** The certificate, then its intermediate certificates; empty when there is none. */
   List<X509Certificate> chain() {
     String alias = keys.chooseEngineClientAlias(KEY_TYPES, null, null);
     X509Certificate[] chain = alias == null ? null : keys.getCertificateChain(alias);
@@ -128,7 +128,7 @@ record Credentials(X509ExtendedKeyManager keys, X509TrustManager trust) {
         + "; are the files given in the order certificate, key, authorities?";
   }
 
-  /* In the order that TLS wants, whatever the order in the file. */
+  /* The chain in the order that TLS wants, regardless of the order in the file. */
   private static List<X509Certificate> chain(List<X509Certificate> given, PrivateKey key) {
     List<X509Certificate> chain = new ArrayList<>();
     X509Certificate next =

@@ -15,8 +15,8 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a replica begins its connections to others with TLS. While a group changes over, it
- * begins with TLS and remembers who answers in plain text. Thread-safe.
+ * Whether a replica begins its connections to others with TLS. While a group changes over, the
+ * replica begins with TLS and remembers which peers answer in plain text. Thread-safe.
  */
 public final class Dialling {
 
@@ -41,7 +41,7 @@ public final class Dialling {
   /**
    * Connections with TLS.
    *
-   * @param fallsBack whether those who cannot do so are talked to in plain text
+   * @param fallsBack whether peers without TLS are talked to in plain text
    */
   public static Dialling with(Tls tls, boolean fallsBack) {
     return new Dialling(tls, fallsBack, List.of());
@@ -51,7 +51,7 @@ public final class Dialling {
     return new Dialling(tls, fallsBack, List.of(tap));
   }
 
-  /** What calls are made on: the connection itself, unless a test has set a {@link Wiretap}. */
+  /** The channel for calls: the connection itself, unless a test has set a {@link Wiretap}. */
   public Channel calls(Channel connection) {
     return ClientInterceptors.intercept(connection, taps);
   }
@@ -69,7 +69,7 @@ public final class Dialling {
   }
 
   /**
-   * For connections that are all alike: with TLS only when nobody is known to lack it. Null for
+   * For connections that are all alike: with TLS only when no peer is known to lack TLS. Null for
    * plain text.
    */
   public @Nullable SslContext toAll() {
@@ -81,7 +81,7 @@ public final class Dialling {
     return tls == null ? channel.usePlaintext() : channel.sslContext(tls);
   }
 
-  /** Looks after the certificates; to be called every now and then. */
+  /** Checks the certificates; to be called every now and then. */
   public void look() {
     long now = Ticker.SYSTEM.nanos();
     if (tls != null && now - lookedNanos > PERIOD_NANOS) {
@@ -90,7 +90,7 @@ public final class Dialling {
     }
   }
 
-  /** Learns from the end of a connection how to begin the next one. */
+  /** Learns from the end of a connection how to begin the next connection. */
   public void ended(String address, boolean withTls, Throwable cause) {
     if (!fallsBack) {
       return;

@@ -12,7 +12,7 @@ import java.util.List;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Says in one sentence why a certificate is not believed, where Java tells of failed paths. */
+/** Says in one sentence why a certificate is not trusted, where Java only reports failed paths. */
 final class Distrust {
 
   private static final String KEY_EXCHANGE = "UNKNOWN"; // of no connection, as in TLS 1.3
@@ -22,7 +22,9 @@ final class Distrust {
 
   private Distrust() {}
 
-  /** What others with the same authorities would find wrong with this chain; null when nothing. */
+  /**
+   * The flaw that peers with the same authorities would find in this chain; null if there is none.
+   */
   static @Nullable String ofOwn(List<X509Certificate> chain, X509TrustManager trust) {
     X509Certificate[] array = chain.toArray(X509Certificate[]::new);
     try {
@@ -95,7 +97,7 @@ final class Distrust {
         + '"';
   }
 
-  /** Whether a certificate is the one by which another one was signed. */
+  /** Whether a certificate has signed another certificate. */
   static boolean isIssuer(X509Certificate authority, X509Certificate certificate) {
     if (!authority.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
       return false;

@@ -19,20 +19,20 @@ import org.jspecify.annotations.Nullable;
  * A connection that came in, until it is known to be a member's. It may take no more than its
  * {@link Limits}; its first byte tells whether it begins with TLS.
  *
- * <p>All but the static methods is called by the connection's own thread.
+ * <p>All but the static methods are called by the connection's own thread.
  */
 public final class NewConnection extends ChannelInboundHandlerAdapter {
 
   /**
-   * What those who are not known may take.
+   * The limits for unidentified connections.
    *
    * @param connections how many there may be at a time
    * @param bytes how much each may send
-   * @param millis after which one that calls nobody is closed
+   * @param millis after which a connection that makes no call is closed
    */
   public record Limits(int connections, long bytes, long millis) {}
 
-  /** By which a call finds the connection that it came by. */
+  /** The key by which a call finds the connection that it came by. */
   private static final Attributes.Key<NewConnection> KEY = Attributes.Key.create("kvorum-newcomer");
 
   private static final int HANDSHAKE = 22; // the first byte of TLS; HTTP/2 begins with a letter
@@ -104,7 +104,7 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    // gRPC begins with this one; it gets another one when the first byte is there.
+    // gRPC begins with this event; it gets another event when the first byte is there.
     if (begun || !(event instanceof ProtocolNegotiationEvent)) {
       context.fireUserEventTriggered(event);
     }
@@ -140,7 +140,7 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
     context.fireChannelRead(bytes);
   }
 
-  /* Of a failed handshake gRPC tells nobody. */
+  /* gRPC does not report a failed handshake. */
   private void watch(ChannelHandlerContext context) {
     SslHandler tls = context.pipeline().get(SslHandler.class);
     if (tls == null) {
@@ -157,7 +157,7 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
                 });
   }
 
-  /* The other end has closed in the middle: what it found wrong, it tells itself. */
+  /* The other end has closed in the middle: that end logs the reason itself. */
   private static boolean isGivenUp(SSLHandshakeException failure) {
     return String.valueOf(failure.getMessage()).startsWith("Insufficient buffer");
   }

@@ -11,12 +11,12 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the certificate that is in force when a handshake begins. A handshake asks for a name
- * first, then for the key and the certificate of that name; the former ones are kept for handshakes
- * during which the files have changed.
+ * Presents the certificate that is in force when a handshake begins. A handshake asks for a name
+ * first, then for the key and the certificate of that name; the former credentials are kept for
+ * handshakes during which the files have changed.
  *
- * <p>It is shown whichever authorities the other end asks for: a refusal that names the authority
- * says more than one for no certificate.
+ * <p>The certificate is presented whichever authorities the other end asks for: a refusal that
+ * names the authority says more than a refusal for a missing certificate.
  */
 final class NewestKey extends X509ExtendedKeyManager {
 

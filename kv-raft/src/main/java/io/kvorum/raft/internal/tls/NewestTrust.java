@@ -15,9 +15,8 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Believes the authorities that are in force when a handshake ends. A server must have a
- * certificate for the host that was dialled. What is refused is refused in one sentence that names
- * the cause.
+ * Trusts the authorities that are in force when a handshake ends. A server must have a certificate
+ * for the host that was dialled. Each refusal is one sentence that names the cause.
  */
 final class NewestTrust extends X509ExtendedTrustManager {
 
@@ -59,7 +58,8 @@ final class NewestTrust extends X509ExtendedTrustManager {
     Matcher unusual = UNUSUAL_NAME.matcher(host == null ? "" : host);
     if (unusual.matches()) {
       host = unusual.group(1);
-      // Java would compare the name a second time, and refuses these whatever the certificate says.
+      // Java would compare the name a second time, and refuses these names regardless of the
+      // certificate.
       SSLParameters parameters = engine.getSSLParameters();
       parameters.setEndpointIdentificationAlgorithm("");
       engine.setSSLParameters(parameters);

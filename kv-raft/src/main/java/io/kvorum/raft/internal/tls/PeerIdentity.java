@@ -14,19 +14,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * The other end of a connection that came in, as far as it has proven who it is.
  *
- * @param hosts those for which its certificate speaks; null when the connection is in plain text,
- *     and nothing is proven
+ * @param hosts the hosts for which its certificate speaks; null when the connection is in plain
+ *     text, and nothing is proven
  * @param rights that it has without being a member
  */
 public record PeerIdentity(@Nullable CertificateNames hosts, Set<Right> rights) {
 
-  /** One that is believed whatever it says. */
+  /** An identity whose every claim is believed. */
   public static final PeerIdentity TRUSTED = new PeerIdentity(null, Set.of(Right.values()));
 
   /** The rule of the port that a connection came to. */
   static final Attributes.Key<AccessRule> RULE = Attributes.Key.create("kvorum-access-rule");
 
-  /** The one at the end of the connection that a call came by. */
+  /** The identity at the other end of the connection that a call came by. */
   public static PeerIdentity of(Attributes connection) {
     SSLSession session = connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (session == null) {
@@ -41,23 +41,23 @@ public record PeerIdentity(@Nullable CertificateNames hosts, Set<Right> rights) 
     }
   }
 
-  /** Whether it has a right, or one that includes it. */
+  /** Whether the peer has a right, or another right that includes it. */
   public boolean may(Right wanted) {
     return rights.stream().anyMatch(right -> right.includes(wanted));
   }
 
-  /** Whether it has shown a certificate. */
+  /** Whether the peer has shown a certificate. */
   public boolean isProven() {
     return hosts != null;
   }
 
-  /** Whether it may be the process at this address, {@code host:port}. */
+  /** Whether the peer may be the process at this address, {@code host:port}. */
   public boolean isAt(String address) {
     return hosts == null
         || hosts.include(address.substring(0, Math.max(0, address.lastIndexOf(':'))));
   }
 
-  /** Whether it may become the member at this address. */
+  /** Whether the peer may become the member at this address. */
   public boolean mayJoinAt(String address) {
     return may(Right.JOIN) && isAt(address);
   }

@@ -48,7 +48,8 @@ final class Pem {
    * The parts of a file, at least one.
    *
    * @param what names the file in messages
-   * @throws InvalidArgumentException if it cannot be read, or holds none; the message names why
+   * @throws InvalidArgumentException if the file cannot be read, or holds no part; the message
+   *     names why
    */
   static List<Part> read(Path file, String what) {
     byte[] bytes = bytes(file, what);

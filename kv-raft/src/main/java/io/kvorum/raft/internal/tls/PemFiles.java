@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The credentials in three PEM files, read again when the files change. While the new ones cannot
- * be used, for example because only two of three are written yet, the former ones stay in force,
- * and the files are tried again: time or a permission may mend them. Thread-safe.
+ * The credentials in three PEM files, read again when the files change. While the new files cannot
+ * be used, for example because only two of three are written yet, the former credentials stay in
+ * force, and the files are tried again: time or a permission may mend them. Thread-safe.
  */
 final class PemFiles implements Supplier<Credentials> {
 
@@ -45,13 +45,13 @@ final class PemFiles implements Supplier<Credentials> {
     this.inForce = Credentials.read(certificate, key, authorities, "reading1");
   }
 
-  /** Those in force now. */
+  /** The credentials in force now. */
   @Override
   public synchronized Credentials get() {
     String now = state();
     boolean changed = !now.equals(state);
     if (changed || (problem.isPresent() && Ticker.SYSTEM.nanos() - readNanos > RETRY_NANOS)) {
-      state = now; // from before the files are read: a change meanwhile is another one
+      state = now; // from before the files are read: a change meanwhile counts as new
       try {
         Credentials next = Credentials.read(certificate, key, authorities, "reading" + ++readings);
         problem = hosts.values().stream().flatMap(host -> next.flaw(host).stream()).findFirst();
@@ -90,7 +90,7 @@ final class PemFiles implements Supplier<Credentials> {
     return state(certificate) + state(key) + state(authorities);
   }
 
-  /* Symbolic links are followed: Kubernetes swaps one of them, and the files are new ones. */
+  /* Symbolic links are followed: Kubernetes swaps one of them, and the files are new. */
   private static String state(Path file) {
     try {
       BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);

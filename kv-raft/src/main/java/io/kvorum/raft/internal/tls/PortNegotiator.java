@@ -29,7 +29,7 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
   private static final long HANDSHAKE_SECONDS = 10;
   private static final long KEEPALIVE_SECONDS = 60;
 
-  /* More than the network takes in before a call is looked at, which tells whose it is. */
+  /* More than the network takes in before a call is inspected, which identifies the caller. */
   private static final long BYTES_BEFORE_CALL = 4L << 20;
 
   private final InternalProtocolNegotiator.@Nullable ProtocolNegotiator encrypted;
@@ -45,10 +45,11 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
   }
 
   /**
-   * Has a server begin its connections so.
+   * Has a server begin its connections this way.
    *
    * @param tls null when this replica has no certificate
-   * @param longestMessage in bytes; in plain text a member is known by what it says, not before
+   * @param longestMessage in bytes; in plain text a member is known by its first message, not
+   *     before
    */
   public static void install(
       NettyServerBuilder server, @Nullable Tls tls, boolean takesPlainText, int longestMessage) {
@@ -67,8 +68,8 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
   }
 
   /**
-   * What goes on with a connection that begins with TLS or not; null when it is refused. A replica
-   * without TLS answers in plain text: by that one that can do both knows what to do.
+   * The next handler for a connection that begins with TLS or not; null when it is refused. A
+   * replica without TLS answers in plain text: a peer that can do both then knows to fall back.
    */
   @Nullable ChannelHandler begin(boolean withTls, GrpcHttp2ConnectionHandler grpc) {
     InternalProtocolNegotiator.ProtocolNegotiator chosen =
@@ -76,9 +77,9 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
     return chosen == null ? null : chosen.newHandler(grpc);
   }
 
-  /** Tells why a connection is closed. */
+  /** Logs why a connection is closed. */
   void complain(SocketAddress from, String why) {
-    // Without the port, which is another one each time.
+    // Without the port, which differs each time.
     String host = from instanceof InetSocketAddress inet ? inet.getHostString() : "" + from;
     warnings.say("a connection from " + host + " has ended: " + why);
   }
@@ -95,6 +96,6 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
 
   @Override
   public void close() {
-    // It holds nothing.
+    // This negotiator holds nothing.
   }
 }

@@ -32,7 +32,7 @@ final class PrivateKeys {
   private PrivateKeys() {}
 
   /**
-   * @throws InvalidArgumentException if there is none that can be read without a password
+   * @throws InvalidArgumentException if the file has no key that can be read without a password
    */
   static PrivateKey read(Path file) {
     List<Pem.Part> parts = Pem.read(file, WHAT);

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**
- * Warnings about what others send. Whoever is refused tries again at once, so the same line is
+ * Warnings about messages from others. A refused peer tries again at once, so the same line is
  * written once in ten minutes. Thread-safe.
  */
 public final class RateLimitedLog {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tls;
 
-/** What a certificate may do that is no member's. Members have all rights. */
+/** A right of a certificate that belongs to no member. Members have all rights. */
 public enum Right {
   /** Become a member at its host, or move a member there. */
   JOIN,

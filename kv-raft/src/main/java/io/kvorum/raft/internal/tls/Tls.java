@@ -29,8 +29,8 @@ public final class Tls {
 
   private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
 
-  /* A second: the shortest that the platform knows. A session that is taken up again would pass
-   * with a certificate that is not believed any more. */
+  /* A second: the shortest that the platform knows. A resumed session would pass with a certificate
+   * that is not trusted any more. */
   private static final long SESSION_SECONDS = 1;
 
   private static final Duration LONGEST_NOTICE = Duration.ofDays(14);
@@ -56,7 +56,7 @@ public final class Tls {
   }
 
   /**
-   * By three PEM files, which are read again when they change.
+   * TLS from three PEM files, which are read again when they change.
    *
    * @throws InvalidArgumentException if they cannot be used; the message names the cause
    */
@@ -65,7 +65,7 @@ public final class Tls {
     return new Tls(files, files::problem);
   }
 
-  /** By managers that may change what they answer. */
+  /** TLS from managers whose answers may change. */
   public static Tls of(X509ExtendedKeyManager keys, X509TrustManager trust) {
     Credentials constant = new Credentials(keys, trust);
     return new Tls(() -> constant, Optional::empty);
@@ -98,12 +98,12 @@ public final class Tls {
     return source.get().flaw(host);
   }
 
-  /* What managers answer cannot be held back. */
+  /* The answers of managers cannot be held back. */
   Runnable serve(String host) {
     return source instanceof PemFiles files ? files.serve(host) : () -> {};
   }
 
-  /** When the certificate in force, or one between it and its authority, expires. */
+  /** When the certificate in force, or one of its intermediate certificates, expires. */
   public Instant expires() {
     return source.get().chain().stream()
         .map(certificate -> certificate.getNotAfter().toInstant())
@@ -112,12 +112,13 @@ public final class Tls {
   }
 
   /**
-   * Looks for new files, and logs what somebody has to do: files that cannot be used, and a
+   * Looks for new files, and logs what needs an operator: files that cannot be used, and a
    * certificate that expires soon. To be called every now and then.
    */
   public synchronized void look() {
     Optional<String> now = problem.get();
-    // What two looks agree on: between them the last of three files may have been written.
+    // Only a state on which two polls agree: between them the last of three files may have been
+    // written.
     if (now.equals(seen) && !now.equals(said)) {
       said = now;
       now.ifPresent(

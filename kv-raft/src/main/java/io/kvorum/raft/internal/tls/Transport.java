@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param tls null when it has no certificate
  * @param takesPlainText whether replicas without TLS are talked to, too
- * @param rule what certificates may do that are no member's
+ * @param rule the rights of certificates that belong to no member
  * @param wiretap of a test; null otherwise
  */
 public record Transport(
@@ -23,15 +23,15 @@ public record Transport(
 
   private static final Logger LOG = LoggerFactory.getLogger(Transport.class);
 
-  /** Everything is in plain text, and nobody proves who he is. */
+  /** Everything is in plain text, and no peer proves its identity. */
   public static final Transport PLAIN = new Transport(null, true, AccessRule.UNSET, null);
 
-  /** The same with a test's wiretap. */
+  /** This transport with a test's wiretap. */
   public Transport through(Wiretap tap) {
     return new Transport(tls, takesPlainText, rule, tap);
   }
 
-  /** When the certificate in force, or one between it and its authority, expires. */
+  /** When the certificate in force, or one of its intermediate certificates, expires. */
   public Optional<Instant> expires() {
     return Optional.ofNullable(tls).map(Tls::expires);
   }
@@ -48,7 +48,7 @@ public record Transport(
   }
 
   /**
-   * For those that come in to a server.
+   * For the connections that come in to a server.
    *
    * @param longestMessage in bytes
    */

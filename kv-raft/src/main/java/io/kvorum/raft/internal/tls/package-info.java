@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a process shows to other replicas, and whom it believes. Internal: users see {@link
- * io.kvorum.raft.TlsOptions}.
+ * The certificates that a process presents to other replicas, and the authorities that it trusts.
+ * Internal: users see {@link io.kvorum.raft.TlsOptions}.
  *
  * <p>Three PEM files are read as people save them ({@code Pem}, {@code PrivateKeys}), checked as a
  * whole ({@code Credentials}), and read again when they change ({@code PemFiles}). {@link

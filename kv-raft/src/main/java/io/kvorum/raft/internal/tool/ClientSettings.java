@@ -11,7 +11,7 @@ import java.util.List;
  * @param seeds addresses of nodes, {@code host:port}
  * @param cluster its name
  * @param timeout of each call
- * @param valueBytes the longest value that is written as one
+ * @param valueBytes the longest value that is written in one piece
  * @param requests writes in flight to each group
  * @param bytes of those writes
  */

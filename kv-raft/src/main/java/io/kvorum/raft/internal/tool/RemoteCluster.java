@@ -61,7 +61,7 @@ public final class RemoteCluster implements AutoCloseable {
   private static final int BLOBS_IN_MEMORY = 4;
   private static final long CALLBACK_SECONDS = 10;
 
-  /** The outcomes in doubt of a client that is killed or cut off stay so long, as a node's do. */
+  /** The outcomes in doubt of a client that is killed or cut off stay this long, as a node's do. */
   private static final Duration SESSION = Duration.ofHours(1);
 
   /** The unfinished streams of a killed client end after this time. */
@@ -110,12 +110,12 @@ public final class RemoteCluster implements AutoCloseable {
   private @Nullable Router whole;
 
   /**
-   * For a command: connects to the first of these nodes that answers, whatever its cluster. That
-   * node is asked for everything as long as it can, so one forwarded port is enough.
+   * For a command: connects to the first of these nodes that answers, of any cluster. That node is
+   * asked for everything as long as it can, so one forwarded port is enough.
    *
    * @param timeout of each call
    * @param marksLeased as in {@link ClientContext}
-   * @throws UnavailableException if none does, with the reasons
+   * @throws UnavailableException if no node answers, with the reasons
    */
   public RemoteCluster(
       List<String> addresses, Dialling dialling, Duration timeout, boolean marksLeased) {
@@ -247,7 +247,7 @@ public final class RemoteCluster implements AutoCloseable {
     return known.millis();
   }
 
-  /** Whether the leader of the first group has answered lately; asks nobody. */
+  /** Whether the leader of the first group has answered lately; sends no request. */
   public HealthAnswer ready() {
     RemoteGroup group = first;
     if (closed || group == null) {
@@ -269,8 +269,8 @@ public final class RemoteCluster implements AutoCloseable {
   /**
    * The first of the given nodes that has a replica of a group.
    *
-   * @param group null: the first one
-   * @throws UnavailableException if none answers for it
+   * @param group null: the first group
+   * @throws UnavailableException if no node answers for it
    */
   public RemoteReplica replica(@Nullable String group) {
     if (group == null && contact != null) {
@@ -294,7 +294,7 @@ public final class RemoteCluster implements AutoCloseable {
   /**
    * One group as a store. A command waits until it knows the feature level of the group.
    *
-   * @param group null: the first one
+   * @param group null: the first group
    */
   public ReplicatedKv kv(@Nullable String group) {
     RemoteGroup remote = group == null ? first() : further(group);
@@ -352,7 +352,7 @@ public final class RemoteCluster implements AutoCloseable {
         id, new RemoteGroups(replica(null), first(), this::further, settings.timeout()), folder);
   }
 
-  /** The longest value that is written as one. */
+  /** The longest value that is written in one piece. */
   public int maxValueBytes() {
     return settings.valueBytes();
   }
@@ -414,7 +414,7 @@ public final class RemoteCluster implements AutoCloseable {
     return group == null ? Optional.empty() : group.denial();
   }
 
-  /** Ends its sessions and what is under way. Bounded; a callback does not wait for itself. */
+  /** Ends its sessions and the pending calls. Bounded; a callback does not wait for itself. */
   @Override
   public void close() {
     synchronized (this) {

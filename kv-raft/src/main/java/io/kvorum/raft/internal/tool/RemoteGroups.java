@@ -18,7 +18,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** The groups of a running store, as a backup sees them that the kv command writes. One thread. */
+/** The groups of a running store, as seen by a backup of the kv command. One thread. */
 final class RemoteGroups implements GroupsArchiver.Groups {
 
   private final RemoteReplica node;
@@ -30,7 +30,7 @@ final class RemoteGroups implements GroupsArchiver.Groups {
 
   /**
    * @param node finds the moments
-   * @param further the way to a further group
+   * @param further the client of a further group
    */
   RemoteGroups(
       RemoteReplica node,

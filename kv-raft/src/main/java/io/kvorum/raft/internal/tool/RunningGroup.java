@@ -62,14 +62,14 @@ public final class RunningGroup implements AutoCloseable {
    * @param addresses {@code host:port} of one or more members
    * @param timeout of each call
    * @param dialling in plain text, or by TLS with a certificate of a member
-   * @throws io.kvorum.api.InvalidArgumentException if an address is none
+   * @throws io.kvorum.api.InvalidArgumentException if an address is invalid
    */
   public RunningGroup(List<String> addresses, Duration timeout, Dialling dialling) {
     this(addresses, timeout, dialling, null);
   }
 
   /**
-   * The same for a further group of these nodes.
+   * Connects to a further group of these nodes.
    *
    * @param name as in {@link io.kvorum.raft.KvGroups}; null: their first group
    */
@@ -85,7 +85,8 @@ public final class RunningGroup implements AutoCloseable {
   }
 
   /**
-   * The members as the leader sees them, by name; as the first that answers when nobody leads.
+   * The members as the leader sees them, by name; without a leader, as the first member that
+   * answers sees them.
    *
    * @throws UnavailableException if none of the addresses answers in time
    */
@@ -131,7 +132,7 @@ public final class RunningGroup implements AutoCloseable {
   }
 
   /**
-   * Makes calls that one replica must answer, of the first member that is reached.
+   * Makes calls that one replica must answer, to the first member that is reached.
    *
    * @param calls gets its address, which is also its name in the links, and the links; they are
    *     closed with this group

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The groups of running nodes as one store, as a program sees them that runs no node. */
+/** The groups of running nodes as one store, as seen by a program that runs no node. */
 public final class RunningRoutes {
 
   private static final Duration GRACE = Duration.ofSeconds(5);
@@ -37,7 +37,7 @@ public final class RunningRoutes {
   /**
    * Which group holds which keys.
    *
-   * @param underWay what is being moved, as a sentence; empty if nothing is
+   * @param underWay the moves in progress, as a sentence; empty if nothing is
    */
   public record Shown(List<RoutedRange> ranges, String underWay) {}
 

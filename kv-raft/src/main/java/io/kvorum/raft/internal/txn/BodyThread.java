@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The thread that runs the body of a transaction. Calls of two threads at once would lose some of
- * what they wrote. A call of another thread is refused and spoils the transaction, even if the body
+ * their writes. A call of another thread is refused and spoils the transaction, even if the body
  * never hears of it.
  */
 final class BodyThread {
@@ -16,10 +16,13 @@ final class BodyThread {
 
   private final Thread owner = Thread.currentThread();
 
-  /** What any thread may ask and change: OPEN, ENDED, or how another thread has spoilt it. */
+  /**
+   * Any thread may read and change this state: OPEN, ENDED, or how another thread has spoilt the
+   * transaction.
+   */
   private final AtomicReference<String> state = new AtomicReference<>(OPEN);
 
-  /** Refuses a call of another thread, and each one after the end. */
+  /** Refuses a call of another thread, and each call after the end. */
   void check() {
     if (Thread.currentThread() != owner) {
       state.compareAndSet(OPEN, usedBy(Thread.currentThread()));

@@ -32,16 +32,22 @@ public final class DistributedTransaction implements Transaction, TransactionVie
     /** The store of a group. */
     StoreReader store(String group);
 
-    /** What may be written there. */
+    /** The checks for writes to a group. */
     ArgumentChecks checks(String group);
 
-    /** The timestamp that it reads at in a group that it has not touched so far; may wait. */
+    /**
+     * The timestamp at which the transaction reads a group that it has not touched so far; may
+     * wait.
+     */
     long begin(String group);
 
     /** Whether {@link #begin} has found a linearizable timestamp of a group. */
     boolean isConfirmed(String group);
 
-    /** The timestamp that it reads at in all groups; 0: it reads them at different ones. */
+    /**
+     * The timestamp at which the transaction reads all groups; 0 if it reads them at different
+     * timestamps.
+     */
     long ofAll();
   }
 
@@ -62,7 +68,7 @@ public final class DistributedTransaction implements Transaction, TransactionVie
     return parts;
   }
 
-  /** Where it has read. */
+  /** The snapshots that the transaction has read. */
   public Snapshots snapshots() {
     return snapshots;
   }

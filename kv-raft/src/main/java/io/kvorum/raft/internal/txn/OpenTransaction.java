@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It belongs to the thread that made it, which runs the body, see {@link BodyThread}.
  *
- * <p>Invariants: (1) whatever the body has learned of a key, its absence included, is covered by
- * {@link #readKeys} or {@link #readRanges}, unless the body wrote it itself; (2) the limits of the
- * state machine hold after every call; (3) a call is carried out, or it throws, and one of another
- * thread while the body runs is told by {@link #checkUnspoilt}, too; (4) no key is in both {@link
- * #writes} and {@link #deferred}.
+ * <p>Invariants: (1) everything that the body has learned about a key, its absence included, is
+ * covered by {@link #readKeys} or {@link #readRanges}, unless the body wrote the key itself; (2)
+ * the limits of the state machine hold after every call; (3) a call is carried out, or it throws,
+ * and a call of another thread while the body runs is reported by {@link #checkUnspoilt}, too; (4)
+ * no key is in both {@link #writes} and {@link #deferred}.
  */
 public final class OpenTransaction implements Transaction {
 
@@ -78,7 +78,7 @@ public final class OpenTransaction implements Transaction {
     this(store, checks, readTs, new BodyThread());
   }
 
-  /** A part of one over several groups, whose body runs in the given thread. */
+  /** Creates a part of a transaction over several groups, whose body runs in the given thread. */
   OpenTransaction(StoreReader store, ArgumentChecks checks, long readTs, BodyThread thread) {
     this.store = store;
     this.checks = checks;
@@ -86,7 +86,7 @@ public final class OpenTransaction implements Transaction {
     this.thread = thread;
   }
 
-  /** The body has returned or thrown: what it kept of this object is of no use to it any more. */
+  /** The body has returned or thrown: any reference that it kept to this object is useless now. */
   public void end() {
     thread.end();
   }
@@ -100,12 +100,12 @@ public final class OpenTransaction implements Transaction {
     thread.checkUnspoilt();
   }
 
-  /** Whether it has neither read nor written anything that others could change. */
+  /** Whether the transaction has neither read nor written anything that others could change. */
   public boolean isEmpty() {
     return isReadOnly() && readKeys.isEmpty() && readRanges.isEmpty();
   }
 
-  /** Whether it has written nothing. */
+  /** Whether the transaction has written nothing. */
   public boolean isReadOnly() {
     return writes.isEmpty() && deferred.isEmpty();
   }
@@ -115,12 +115,12 @@ public final class OpenTransaction implements Transaction {
     return hasToldTimestamp || hasScanned || !readKeys.isEmpty();
   }
 
-  /** How long ago it began. */
+  /** How long ago the transaction began. */
   public long millisOpen() {
     return TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begun);
   }
 
-  /** What the state machine is to check and to write. */
+  /** The reads that the state machine is to check, and the writes that it is to apply. */
   public io.kvorum.fsm.wire.TransactionRequest request() {
     return new io.kvorum.fsm.wire.TransactionRequest(
         readTs,
@@ -134,13 +134,14 @@ public final class OpenTransaction implements Transaction {
   }
 
   /**
-   * The writes whose expiry the body has chosen. If a kept one is over, the log finds a conflict.
+   * The writes whose expiry the body has chosen. If a kept expiry is over, the log finds a
+   * conflict.
    */
   public List<Mutation> withOwnExpiry() {
     return writes.values().stream().filter(write -> !keptExpiries.contains(write.key())).toList();
   }
 
-  /** Whether it leaves updates to the log. */
+  /** Whether the transaction leaves updates to the log. */
   public boolean hasUpdates() {
     return !deferred.isEmpty();
   }
@@ -263,7 +264,7 @@ public final class OpenTransaction implements Transaction {
   }
 
   private void read(byte[] key) {
-    if (key.length > 0 && !readKeys.contains(key)) { // nobody can ever write the empty key
+    if (key.length > 0 && !readKeys.contains(key)) { // the empty key is never written
       checkRoom(1, key.length);
       readKeys.add(key.clone());
       bytes += key.length;
@@ -284,7 +285,9 @@ public final class OpenTransaction implements Transaction {
     return true;
   }
 
-  /** What a large value refers to that this transaction sees; null: there is none. */
+  /**
+   * The reference of the large value that this transaction sees under a key; null if there is none.
+   */
   private @Nullable LargeReference large(byte[] key) {
     resolve(key);
     if (writes.containsKey(key)) {

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The body of a transaction that runs in a thread. While it runs, that thread must not write to the
- * same node but through the transaction: the body may run many times, each time with a durable
- * write, and if it has read what it writes there, it is in conflict with itself until its deadline.
+ * same node except through the transaction: the body may run many times, each time with a durable
+ * write, and if it has read the keys that it writes that way, it is in conflict with itself until
+ * its deadline.
  *
  * @param node whose transaction it is
  * @param outer the body that has begun this transaction, of another node; null if there is none
@@ -35,7 +36,7 @@ public record RunningBody(
   }
 
   /**
-   * Refuses a write to the node beside a transaction that is its own.
+   * Refuses a write to the node beside a transaction of that node.
    *
    * @param call the name of the method that would write
    * @throws IllegalStateException if a body of this node runs in this thread

@@ -19,7 +19,7 @@ public final class StoreId {
   private final boolean isSharded;
 
   /**
-   * Of one group.
+   * The id of one group's store.
    *
    * @param history gives its id, also after the replica has closed; null while it is not known
    */
@@ -33,7 +33,7 @@ public final class StoreId {
     this.isSharded = isSharded;
   }
 
-  /** Of the store over several groups whose routes this group holds. */
+  /** The id of the store over several groups whose routes this group holds. */
   public StoreId sharded() {
     return new StoreId(group, history, true);
   }

@@ -4,13 +4,15 @@ package io.kvorum.raft.internal.txn;
 import io.kvorum.api.Commit;
 import io.kvorum.api.Transaction;
 
-/** A run of a transaction, as the call sees it that runs the body. */
+/** A run of a transaction, as seen by the call that runs the body. */
 public interface TransactionView {
 
-  /** What the body gets. */
+  /** The transaction that the body gets. */
   Transaction transaction();
 
-  /** The body has returned or thrown: what it kept of the transaction is of no use any more. */
+  /**
+   * The body has returned or thrown: any reference that it kept to the transaction is useless now.
+   */
   void end();
 
   /**
@@ -20,7 +22,7 @@ public interface TransactionView {
    */
   void checkUnspoilt();
 
-  /** Whether it has written nothing. */
+  /** Whether the run has written nothing. */
   boolean isReadOnly();
 
   /** Whether the body may have learned anything of the snapshot, if only its timestamp. */

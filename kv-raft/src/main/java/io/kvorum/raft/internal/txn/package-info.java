@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Optimistic transactions: {@code OpenTransaction} is what a body sees and what it leaves behind.
- * The state machine decides, when it applies the entry, whether what was read still holds ({@code
- * io.kvorum.fsm.interpret}); nothing here checks for conflicts.
+ * Optimistic transactions: {@code OpenTransaction} is the view of a body, and records its reads and
+ * writes. The state machine decides, when it applies the entry, whether the reads are still valid
+ * ({@code io.kvorum.fsm.interpret}); nothing here checks for conflicts.
  *
  * <p>Why that is serializable. All reads come from one snapshot at the read timestamp. If no key
  * and no range that was read has a version above that timestamp when the entry is applied, and no
@@ -13,12 +13,12 @@
  * <p>An add, min or max of a key that the body has not read is no read. The log applies it to the
  * value at the commit, which is where the transaction counts as having run.
  *
- * <p>So the snapshot need not be confirmed by other replicas, nor wait for what is committed and
- * not applied yet: one that is not the newest only makes a conflict likely. A leader begins at what
- * it has applied. So does the first run on a follower that keeps up. Any other run asks for a
- * linearizable read timestamp. Where nothing is committed, because the body wrote nothing or threw,
- * such a timestamp is asked for afterwards: if it is the one that was read at, the run counts, and
- * otherwise the body runs once more, there.
+ * <p>So the snapshot need not be confirmed by other replicas, nor wait for entries that are
+ * committed and not applied yet: a snapshot that is not the newest only makes a conflict likely. A
+ * leader begins at its applied state. So does the first run on a follower that keeps up. Any other
+ * run asks for a linearizable read timestamp. Where nothing is committed, because the body wrote
+ * nothing or threw, such a timestamp is asked for afterwards: if it equals the read timestamp, the
+ * run counts, and otherwise the body runs once more, at the new timestamp.
  */
 @NullMarked
 package io.kvorum.raft.internal.txn;

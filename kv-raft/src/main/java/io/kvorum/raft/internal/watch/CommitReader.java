@@ -11,17 +11,17 @@ public interface CommitReader {
   long position();
 
   /**
-   * The next event; null when what was read at this call holds none: then there may be more, unless
-   * {@link #isAtEnd()}. Reads a bounded part.
+   * The next event; null when the records read by this call hold no event: then there may be more,
+   * unless {@link #isAtEnd()}. Reads a bounded part.
    *
    * @param wanted how many events the caller will ask for soon, 1 or more
    * @throws io.kvorum.api.ReadTimestampCompactedException if commits that it needs may be gone
    */
   @Nullable CommitEvent next(long wanted);
 
-  /** Whether all that could be read was handed out. */
+  /** Whether all readable commits were handed out. */
   boolean isAtEnd();
 
-  /** Forgets what was read and not handed out; it is read again when it is wanted. */
+  /** Forgets the records that were read and not handed out; they are read again on demand. */
   void release();
 }

@@ -13,11 +13,11 @@ public interface CommitSource {
    * Begins a walk over the commits of a range; may wait for another node.
    *
    * @param startTs where the subscriber has begun, to be checked against the history; 0: no check
-   * @param reached a timestamp that the group has come to for certain
+   * @param reached a timestamp that the group has reached for certain
    */
   CommitReader open(KeyRange range, long afterTs, long startTs, LongSupplier reached);
 
-  /** Those that a store remembers. */
+  /** The commits that a store remembers. */
   static CommitSource of(StoreReader store) {
     ForkCheck forks = new ForkCheck(store);
     return (range, afterTs, startTs, reached) ->

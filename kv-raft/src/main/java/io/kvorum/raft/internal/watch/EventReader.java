@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EventReader implements CommitReader {
 
-  /** About how much is read at once, if records are no longer than the last ones. */
+  /** About how much is read at once, if records are no longer than the previous records. */
   static final long PAGE_BYTES = 256 * 1024;
 
   static final int MOST_RECORDS = 256;
@@ -54,9 +54,9 @@ final class EventReader implements CommitReader {
   }
 
   /**
-   * One that reads a part of a longer watch.
+   * A reader for a part of a longer watch.
    *
-   * @param afterTs how far it has come, maybe in a history that the group has left since
+   * @param afterTs the position of the watch, maybe in a history that the group has left since
    * @param startTs where the subscriber has begun
    */
   EventReader(
@@ -123,7 +123,7 @@ final class EventReader implements CommitReader {
   }
 
   private void read(long wanted) {
-    long applied = lastApplied.getAsLong(); // before the page: what is visible then is in it
+    long applied = lastApplied.getAsLong(); // before the page: it has all that is visible now
     long records = Math.max(Math.min(wanted, MOST_RECORDS), fruitless);
     long fitting = Math.max(1, PAGE_BYTES / recordBytes);
     RecordedCommit.Page read =
@@ -138,7 +138,7 @@ final class EventReader implements CommitReader {
     recordBytes = Math.max(1, read.longest());
   }
 
-  /* Of several changes of one key the last one counts. */
+  /* Of several changes of one key the last change counts. */
   private List<Change> changes(RecordedCommit commit) {
     Map<ByteBuffer, RecordedCommit.Change> last = new LinkedHashMap<>();
     for (RecordedCommit.Change change : commit.changes()) {

@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One walk over the commit records for all watches of a group that have come to the end. It wakes a
- * watch only for a commit in its range, and tells it how far it may skip. It reads no values, and
- * runs only while a watch is idle. Thread-safe.
+ * One walk over the commit records for all watches of a group that have come to the end. The walk
+ * wakes a watch only for a commit in its range, and tells the watch how far it may skip. The walk
+ * reads no values, and runs only while a watch is idle. Thread-safe.
  *
  * <p>Invariant: no commit at or below {@link #position} and above the position of an idle watch
  * changes anything in that watch's range.
@@ -73,10 +73,11 @@ final class IdleWatches {
       this.own = new EventReader(store, applied::lastCommitTs, range, afterTs);
     }
 
-    /** Completes when there may be something to tell at or above this timestamp. */
+    /** Completes when there may be something to deliver at or above this timestamp. */
     CompletableFuture<Long> whenNeeded(long ts) {
       long untilProgress = progress.nanosUntilDue(ts);
-      // Any commit is progress, and the first ones may show that the start is of another history.
+      // Any commit is progress, and the first commits may show that the start is of another
+      // history.
       if (untilProgress == 0 || own.position() == startTs) {
         return applied.awaitTimestamp(ts);
       }
@@ -190,7 +191,7 @@ final class IdleWatches {
   }
 
   /**
-   * @param error ends the watches; null: each one finds out for itself whether it can go on
+   * @param error ends the watches; null: each watch finds out for itself whether it can go on
    */
   private void wakeAll(@Nullable Throwable error) {
     List<CompletableFuture<Long>> wakes = new ArrayList<>();
@@ -206,7 +207,7 @@ final class IdleWatches {
     }
   }
 
-  /** What some commits have changed. */
+  /** The keys that some commits have changed. */
   private static final class Touched {
 
     private final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);

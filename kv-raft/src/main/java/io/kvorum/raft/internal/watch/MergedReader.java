@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over the commits of several groups. An event comes once no group can have an earlier one;
+ * Walks over the commits of several groups. An event comes once no group can have an earlier event;
  * commits of different groups with the same timestamp are one event.
  */
 final class MergedReader implements CommitReader {
@@ -33,7 +33,7 @@ final class MergedReader implements CommitReader {
       return next == null ? reader.position() : next.commitTs();
     }
 
-    /* The same with the timestamps that the group has closed. */
+    /* Like {@link #knownTo}, but including the timestamps that the group has closed. */
     long closedTo() {
       return next == null ? share.quietTo().applyAsLong(reader.position()) : next.commitTs();
     }
@@ -76,7 +76,7 @@ final class MergedReader implements CommitReader {
         source.next = source.reader.next(wanted);
       }
     }
-    // The position is always a timestamp that one of the logs has come to: callers read at it.
+    // The position is always a timestamp that one of the logs has reached: callers read at it.
     long known =
         Math.min(
             sources.stream().mapToLong(Source::closedTo).min().orElse(position),

@@ -5,10 +5,10 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** When a subscriber is to be told how far its watch has come. One thread at a time. */
+/** Decides when a subscriber gets a progress event. One thread at a time. */
 final class ProgressTimer {
 
-  /** What {@link #nanosUntilDue} says when there is nothing to tell. */
+  /** The result of {@link #nanosUntilDue} when there is no progress to report. */
   static final long NOTHING = Long.MAX_VALUE;
 
   private final @Nullable Duration every;
@@ -18,8 +18,8 @@ final class ProgressTimer {
   private long toldNanos;
 
   /**
-   * @param every the time that passes at the least; null: it is never told
-   * @param afterTs what the subscriber knows by itself
+   * @param every the shortest time between two progress events; null: progress is never reported
+   * @param afterTs the position that the subscriber knows already
    */
   ProgressTimer(@Nullable Duration every, long afterTs, LongSupplier nanoTime) {
     this.every = every;
@@ -34,7 +34,7 @@ final class ProgressTimer {
     toldNanos = nanoTime.getAsLong();
   }
 
-  /** How long it is, in nanoseconds, until this position is to be told; 0: now. */
+  /** How long it is, in nanoseconds, until this position is to be reported; 0: now. */
   long nanosUntilDue(long position) {
     if (every == null || position <= toldTs) {
       return NOTHING;

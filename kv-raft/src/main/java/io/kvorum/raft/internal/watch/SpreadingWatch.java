@@ -27,10 +27,12 @@ public record SpreadingWatch(
     /** Completes a wait early, when the group gets routes. */
     void wakeWhenSpread(CompletableFuture<Long> wait);
 
-    /** Once it has routes: the group alone has all commits up to this timestamp. May wait. */
+    /**
+     * Once the group has routes: the group alone has all commits up to this timestamp. May wait.
+     */
     long spreadAt();
 
-    /** Once it has routes: the groups of a range. May wait. */
+    /** Once the group has routes: the groups of a range. May wait. */
     WatchedGroups groups(KeyRange range);
   }
 
@@ -57,7 +59,7 @@ public record SpreadingWatch(
   /**
    * Takes the place of the reader of the group alone.
    *
-   * @param whenReached how its subscription waits for that one
+   * @param whenReached how its subscription waits for that reader
    */
   Reader reader(
       CommitReader alone,
@@ -66,7 +68,7 @@ public record SpreadingWatch(
     return new Reader(this, alone, whenReached, progress);
   }
 
-  /** Looks for the routes after each read, and drops what it has read if they are there. */
+  /** Checks for the routes after each read, and drops the result of the read if routes exist. */
   static final class Reader implements CommitReader { // it must not keep the subscriber
     private final KeyRange range;
     private final ProgressTimer progress;
@@ -107,7 +109,8 @@ public record SpreadingWatch(
         }
       }
       alone.release();
-      // An idle watch has skipped much, and what it has told last may be compacted by now.
+      // An idle watch has skipped much, and the position that it last reported may be compacted by
+      // now.
       all =
           new MergedReader(
               routes.groups(range), range, Math.max(told, Math.min(quietUpTo, routes.spreadAt())));
@@ -115,7 +118,7 @@ public record SpreadingWatch(
       return all.next(wanted);
     }
 
-    /** Completes once there may be something to tell at or above a timestamp. */
+    /** Completes once there may be something to deliver at or above a timestamp. */
     CompletableFuture<Long> whenReached(long ts) {
       MergedReader all = merged;
       if (all != null) {

@@ -22,10 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /*
- * Implementation notes. `work` counts what has happened since a turn last looked: a request, a cancel,
- * an error, a commit, an alarm. Whoever raises it from 0 queues a turn; a turn leaves only when it
- * takes it back to 0. So there is one turn at a time, it misses nothing, and a request from inside
- * onNext is no recursion. It begins at 1, so that the first turn comes after onSubscribe has returned.
+ * Implementation notes. `work` counts the events since a turn last checked: a request, a cancel, an
+ * error, a commit, an alarm. The thread that raises the count from 0 queues a turn; a turn leaves
+ * only when it takes the count back to 0. So there is one turn at a time, it misses nothing, and a
+ * request from inside onNext is no recursion. The count begins at 1, so that the first turn comes
+ * after onSubscribe has returned.
  */
 
 /** One subscriber's walk over the commits. The package states its invariants. */
@@ -33,10 +34,10 @@ final class Subscription implements Flow.Subscription, Runnable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
 
-  /** What a turn reads before others get theirs. */
+  /** How many steps a turn takes before other subscriptions get their turns. */
   private static final int STEPS_PER_TURN = 256;
 
-  /** Set while a thread tells a refusal: an onError that subscribes again must not recurse. */
+  /** Set while a thread signals a refusal: an onError that subscribes again must not recurse. */
   private static final ThreadLocal<Boolean> REFUSING = ThreadLocal.withInitial(() -> false);
 
   private final LongFunction<CompletableFuture<Long>> whenApplied;
@@ -51,13 +52,13 @@ final class Subscription implements Flow.Subscription, Runnable {
   private volatile boolean cancelled;
   private volatile long position; // the reader's, after the last event
 
-  // Of the turn.
+  // Confined to the running turn.
   private Flow.@Nullable Subscriber<? super CommitEvent> subscriber; // null: it has ended
   private volatile @Nullable CompletableFuture<Long> waiting; // any thread may look
   private @Nullable CompletableFuture<?> alarm;
 
   /**
-   * @param whenApplied completes once there may be something to tell at or above a timestamp
+   * @param whenApplied completes once there may be something to deliver at or above a timestamp
    * @param threads where the subscriber is called
    */
   Subscription(
@@ -77,8 +78,8 @@ final class Subscription implements Flow.Subscription, Runnable {
   }
 
   /**
-   * Introduces itself to the subscriber, in the calling thread, then goes to work. If it was ended
-   * before, the subscriber hears that in the calling thread, too.
+   * Introduces itself to the subscriber, in the calling thread, then goes to work. If the
+   * subscription was ended before, the subscriber hears that in the calling thread, too.
    */
   void start() {
     boolean isRefused = error.get() != null;
@@ -118,7 +119,9 @@ final class Subscription implements Flow.Subscription, Runnable {
     wake();
   }
 
-  /** Ends it with an error, after the event under way; only the first one counts. */
+  /**
+   * Ends the subscription with an error, after the event under way; only the first error counts.
+   */
   void end(Throwable why) {
     error.compareAndSet(null, why);
     wake();
@@ -129,7 +132,10 @@ final class Subscription implements Flow.Subscription, Runnable {
     return position;
   }
 
-  /** Whether it waits for a commit of its range, so that its position is no lag. Any thread. */
+  /**
+   * Whether the subscription waits for a commit of its range, so that its position is no lag. Any
+   * thread.
+   */
   boolean isIdle() {
     CompletableFuture<Long> wait = waiting;
     return wait != null && !wait.isDone();
@@ -161,7 +167,7 @@ final class Subscription implements Flow.Subscription, Runnable {
     }
   }
 
-  /** Does what can be done; false when there is more. */
+  /** Runs one turn; false when work remains. */
   private boolean turn() {
     for (int step = 0; step < STEPS_PER_TURN; step++) {
       Flow.Subscriber<? super CommitEvent> known = subscriber;
@@ -253,7 +259,7 @@ final class Subscription implements Flow.Subscription, Runnable {
             });
   }
 
-  /* At most one at a time: if it comes too early, the turn sets the next one. */
+  /* At most one alarm at a time: if it comes too early, the turn sets the next alarm. */
   private void setAlarm(long nanos) {
     CompletableFuture<?> set = alarm;
     if (nanos == ProgressTimer.NOTHING || (set != null && !set.isDone())) {
@@ -273,8 +279,9 @@ final class Subscription implements Flow.Subscription, Runnable {
   }
 
   /*
-   * Rule 2.13: the subscription counts as cancelled, and somebody should know. An Error is no
-   * exception to that: if it left this thread, the turn would never end, and the place would be lost.
+   * Rule 2.13: the subscription counts as cancelled, and the failure is logged. An Error is no
+   * exception to that: if it left this thread, the turn would never end, and the place would be
+   * lost.
    */
   private void brokenSubscriber(Throwable e) {
     cancelled = true;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** The open watches of a replica or a client, and the threads that serve them. Thread-safe. */
 public class Subscriptions {
 
-  /** How many may be open at the same time. */
+  /** How many watches may be open at the same time. */
   public static final int MOST = 10_000;
 
   private static final int FEW_THREADS = 2;
@@ -36,7 +36,7 @@ public class Subscriptions {
   private final AtomicInteger count = new AtomicInteger();
   private volatile @Nullable Supplier<KvException> stopped;
 
-  /** With threads named after the node; each subscriber can hold up one of them, its own. */
+  /** With threads named after the node; each subscriber can hold up only its own thread. */
   public Subscriptions(String node, Scheduler scheduler) {
     this.threads =
         new UserThreads("kvorum-" + node + "-watch", FEW_THREADS, MOST_HELD_UP + 1, scheduler);
@@ -45,7 +45,7 @@ public class Subscriptions {
   /**
    * A publisher of the commits of groups that may be several, or on other nodes.
    *
-   * @param groups makes what tells one subscriber's watch which groups to read
+   * @param groups creates, for each subscriber, the set of groups that its watch reads
    */
   public Flow.Publisher<CommitEvent> publisher(
       Supplier<WatchedGroups> groups,
@@ -102,12 +102,12 @@ public class Subscriptions {
     return threads.isOwn();
   }
 
-  /** How many are open. */
+  /** How many watches are open. */
   public int count() {
     return count.get();
   }
 
-  /** Ends those that are open, and every later one, with this error. Does not wait. */
+  /** Ends all open and all later watches with this error. Does not wait. */
   public void stop(Supplier<KvException> reason) {
     stopped = reason;
     open.forEach(subscription -> subscription.end(reason.get()));
@@ -116,7 +116,7 @@ public class Subscriptions {
   /**
    * Waits until no subscriber is called any more; only after {@link #stop}.
    *
-   * @return false if one still was when the time had passed
+   * @return false if a subscriber was still being called when the time had passed
    */
   public boolean awaitEnd(long millis) throws InterruptedException {
     threads.shutdown();

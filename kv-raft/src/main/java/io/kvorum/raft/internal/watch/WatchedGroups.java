@@ -7,15 +7,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 
-/** The groups in which a range is watched. They may change while it is. For one watch. */
+/** The groups in which a range is watched. They may change during the watch. For one watch. */
 public interface WatchedGroups {
 
   /**
    * The commits of a group.
    *
-   * @param afterTs after this timestamp it may have commits for the watch
-   * @param reached a timestamp that it has come to for certain
-   * @param quietTo tells up to where it will have no commit above a timestamp
+   * @param afterTs after this timestamp the group may have commits for the watch
+   * @param reached a timestamp that the group has reached for certain
+   * @param quietTo tells up to where the group will have no commit above a timestamp
    */
   record Share(
       String group,
@@ -36,16 +36,16 @@ public interface WatchedGroups {
   /**
    * Completes once a watch that holds no event back has more to read.
    *
-   * @param position it has handed out everything up to here
-   * @param read how far it has read some of the groups
-   * @param untilProgress in so many nanoseconds its subscriber wants the position to have followed
-   *     all commits; Long.MAX_VALUE: never
+   * @param position the watch has handed out everything up to here
+   * @param read how far the watch has read some of the groups
+   * @param untilProgress in this many nanoseconds its subscriber wants the position to have
+   *     followed all commits; Long.MAX_VALUE: never
    */
   default CompletableFuture<Long> whenMore(
       long position, Map<String, Long> read, long untilProgress) {
     return whenReached(position + 1);
   }
 
-  /** Completes once all groups have come to a timestamp, or when it is time to ask again. */
+  /** Completes once all groups have reached a timestamp, or when it is time to ask again. */
   CompletableFuture<Long> whenReached(long ts);
 }

@@ -25,7 +25,7 @@ public final class Watches extends Subscriptions {
   private final IdleWatches idle;
 
   /**
-   * Threads named after the node; each subscriber can hold up one of them, its own.
+   * Threads named after the node; each subscriber can hold up only its own thread.
    *
    * @param epochMillis the clock that the log goes by
    */
@@ -45,7 +45,7 @@ public final class Watches extends Subscriptions {
   /**
    * A publisher of the commits above a timestamp; every subscriber gets all of them.
    *
-   * @param progressEvery null: progress is not told
+   * @param progressEvery null: progress is not reported
    */
   public Flow.Publisher<CommitEvent> publisher(
       KeyRange range, long afterTs, @Nullable Duration progressEvery) {
@@ -57,7 +57,7 @@ public final class Watches extends Subscriptions {
     };
   }
 
-  /** How many are open, and how far the slowest is behind. */
+  /** How many watches are open, and how far the slowest is behind. */
   public NodeStatistics.Watches now() {
     long newest = applied.lastCommitTs();
     long slowest =
@@ -70,7 +70,7 @@ public final class Watches extends Subscriptions {
         count(), slowest >= newest ? Duration.ZERO : ageOfNext(slowest));
   }
 
-  /* Of the first commit above a timestamp. */
+  /* The age of the first commit above a timestamp. */
   private Duration ageOfNext(long timestamp) {
     return RecordedCommit.above(store, timestamp, 1).commits().stream()
         .findFirst()
