@@ -135,8 +135,8 @@ public final class KvorumClient implements AutoCloseable {
     private Dialling dialling = Dialling.PLAIN;
     private Duration timeout = Duration.ofSeconds(10);
     private int valueBytes = StoreOptions.DEFAULT_MAX_VALUE_BYTES;
-    private int requests = 4_096;
-    private long bytes = 64L << 20;
+    private int requests = NodeSettings.DEFAULT_WRITES_IN_FLIGHT;
+    private long bytes = NodeSettings.DEFAULT_BYTES_IN_FLIGHT;
 
     private Builder() {}
 

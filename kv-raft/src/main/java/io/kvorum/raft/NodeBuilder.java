@@ -75,12 +75,12 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private StoreOptions storeOptions = StoreOptions.defaults();
   private @Nullable SyncMode syncMode;
   private Duration requestTimeout = Duration.ofSeconds(10);
-  private Duration electionMin = Duration.ofMillis(600);
-  private Duration electionMax = Duration.ofMillis(1100);
+  private Duration electionMin = NodeSettings.DEFAULT_ELECTION_MIN;
+  private Duration electionMax = NodeSettings.DEFAULT_ELECTION_MAX;
   private long checkpointEvery = 100_000;
   private long checkpointBytes = 256L << 20;
-  private int maxRequests = 4096;
-  private long maxBytes = 64L << 20;
+  private int maxRequests = NodeSettings.DEFAULT_WRITES_IN_FLIGHT;
+  private long maxBytes = NodeSettings.DEFAULT_BYTES_IN_FLIGHT;
   private @Nullable Long diskReserveBytes;
   private @Nullable LongSupplier freeBytes;
   private Duration retention = Duration.ofMinutes(10);

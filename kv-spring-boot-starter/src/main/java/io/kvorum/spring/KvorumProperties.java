@@ -155,6 +155,7 @@ public record KvorumProperties(
     set(requestTimeout, builder::requestTimeout);
     set(retention, builder::retention);
     set(diskReserve, size -> builder.diskReserve(size.toBytes()));
+    Tuning.apply(values, builder);
     TlsProperties.read(PREFIX, name -> ofTls(name.substring(PREFIX.length()), values))
         .ifPresent(builder::tls);
     if (insecureTransport) {
@@ -170,6 +171,7 @@ public record KvorumProperties(
     set(cluster, builder::cluster);
     set(requestTimeout, builder::requestTimeout);
     set(maxValueSize, size -> builder.maxValueBytes(Math.toIntExact(size.toBytes())));
+    Tuning.apply(values, builder);
     TlsProperties.read(PREFIX, name -> ofTls(name.substring(PREFIX.length()), values))
         .ifPresent(builder::tls);
     return builder;

@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.SyncMode;
+import io.kvorum.raft.KvNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,10 +23,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.unit.DataSize;
 
 /** A property is understood or refused. No replica starts here. */
@@ -36,10 +41,16 @@ class PropertiesTest {
     private static final long serialVersionUID = 1L;
   }
 
-  /* Lazily, so that only the starter itself asks for the replica. */
+  private record Bound(KvorumProperties properties, PropertyValues values, KvNode.Builder node) {}
+
   private static KvorumProperties bind(String yaml, Map<String, Object> variables)
       throws IOException {
-    List<KvorumProperties> bound = new ArrayList<>();
+    return describe(yaml, variables).properties();
+  }
+
+  /* Lazily, so that only the starter itself asks for the replica. */
+  private static Bound describe(String yaml, Map<String, Object> variables) throws IOException {
+    List<Bound> bound = new ArrayList<>();
     try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
       var sources = context.getEnvironment().getPropertySources();
       sources.addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables));
@@ -53,7 +64,11 @@ class PropertiesTest {
           KvNodeCustomizer.class,
           () ->
               builder -> {
-                bound.add(context.getBean(KvorumProperties.class));
+                bound.add(
+                    new Bound(
+                        context.getBean(KvorumProperties.class),
+                        context.getBean(KvorumBinding.class).values(),
+                        builder));
                 throw new Accepted();
               });
       context.refresh();
@@ -110,6 +125,51 @@ class PropertiesTest {
   }
 
   @Test
+  void tuningReachesTheBuilders() throws IOException {
+    Bound bound =
+        describe(
+            "election-timeout: {min: 2s}, checkpoint: {entries: 7, size: 2MB},"
+                + " in-flight: {writes: 9, size: 3MB}, outcome-time-to-live: 2h",
+            Map.of("KVORUM_ELECTION_TIMEOUT_MAX", "5s", "KVORUM_UPLOAD_TIME_TO_LIVE", "3m"));
+    assertThat(bound.node())
+        .hasFieldOrPropertyWithValue("electionMin", Duration.ofSeconds(2))
+        .hasFieldOrPropertyWithValue("electionMax", Duration.ofSeconds(5))
+        .hasFieldOrPropertyWithValue("checkpointEvery", 7L)
+        .hasFieldOrPropertyWithValue("checkpointBytes", 2L << 20)
+        .hasFieldOrPropertyWithValue("maxRequests", 9)
+        .hasFieldOrPropertyWithValue("maxBytes", 3L << 20)
+        .hasFieldOrPropertyWithValue("sessionTimeToLive", Duration.ofHours(2))
+        .hasFieldOrPropertyWithValue("uploadTimeToLive", Duration.ofMinutes(3));
+    assertThat(bound.properties().client(bound.values()))
+        .hasFieldOrPropertyWithValue("requests", 9)
+        .hasFieldOrPropertyWithValue("bytes", 3L << 20);
+  }
+
+  @Test
+  void oneOfAPairMayBeSetAlone() throws IOException {
+    String[] fields = {"electionMin", "electionMax", "maxRequests", "maxBytes"};
+    assertThat(describe("election-timeout.min: 3s, in-flight.writes: 9", Map.of()).node())
+        .extracting(fields)
+        .containsExactly(Duration.ofSeconds(3), Duration.ofMillis(5500), 9, 64L << 20);
+    assertThat(describe("election-timeout.max: 550ms, in-flight.size: 1MB", Map.of()).node())
+        .extracting(fields)
+        .containsExactly(Duration.ofMillis(300), Duration.ofMillis(550), 4096, 1L << 20);
+  }
+
+  @Test
+  void everyNameInTheMetadataIsAccepted() throws IOException {
+    String metadata =
+        new ClassPathResource(
+                "META-INF/additional-spring-configuration-metadata.json",
+                getClass().getClassLoader())
+            .getContentAsString(UTF_8);
+    assertThat(Pattern.compile("\"name\": \"(kvorum[^\"]+)").matcher(metadata).results())
+        .map(found -> ConfigurationPropertyName.of(found.group(1)))
+        .contains(PropertyNames.full("election-timeout.min"))
+        .allMatch(PropertyNames::isKnown);
+  }
+
+  @Test
   void aSpaceAfterTheDirectoryCountsOnlyIfAReplicaLiesThere(@TempDir Path dir) throws IOException {
     Map<String, Object> typed = Map.of("KVORUM_DATA_DIR", dir.resolve("kv") + " ");
     assertThat(bind("id: n1", typed).dataDir()).isEqualTo(dir.resolve("kv"));
@@ -144,6 +204,14 @@ class PropertiesTest {
         "data-dir: '''/kv''' | a plain path",
         "id: $(POD_NAME) | a placeholder",
         "request-timeout: 10 | add a unit",
+        "election-timeout: 5s | the nearest is kvorum.election-timeout.m",
+        "election-timeout: {min: 5s, max: 2s} | kvorum.election-timeout: electionTimeout is PT5S",
+        "checkpoint.entries: 0 | kvorum.checkpoint.entries: ",
+        "checkpoint.size: 1KB | kvorum.checkpoint.size: ",
+        "in-flight.writes: many | allowed are whole numbers",
+        "in-flight.size: 0 | kvorum.in-flight: ",
+        "outcome-time-to-live: 25h | kvorum.outcome-time-to-live: ",
+        "upload-time-to-live: 10 | add a unit",
         "sync-mode: fast | sync, nosync and nowal",
         "max-value-size: 4GB | the limit is 256MB"
       })

@@ -81,6 +81,12 @@ public record NodeSettings(
   /** The longest value that fits into a log entry, whatever the store allows. */
   public static final int MAX_VALUE_BYTES = 256 * 1024 * 1024;
 
+  // The defaults of the settings that come in pairs.
+  public static final Duration DEFAULT_ELECTION_MIN = Duration.ofMillis(600);
+  public static final Duration DEFAULT_ELECTION_MAX = Duration.ofMillis(1100);
+  public static final int DEFAULT_WRITES_IN_FLIGHT = 4096;
+  public static final long DEFAULT_BYTES_IN_FLIGHT = 64L << 20;
+
   /** No settings allow a longer log entry. */
   public static final int LONGEST_ENTRY_BYTES = MAX_VALUE_BYTES + 2 * 1024 * 1024;
 
