@@ -48,6 +48,23 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <!-- ReadmeTest runs a program with slf4j-simple. As a dependency it would rival Logback. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>slf4j-simple</id>
+            <phase>generate-test-resources</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>${slf4j.version}</version><destFileName>slf4j-simple.jar</destFileName></artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

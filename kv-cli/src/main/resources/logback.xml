@@ -7,5 +7,6 @@
     <target>System.err</target>
     <encoder><pattern>%level: %msg%n</pattern></encoder>
   </appender>
+  <logger name="org.apache.ratis" level="${KV_LOG:-WARN}"/>
   <root level="${KV_LOG:-WARN}"><appender-ref ref="stderr"/></root>
 </configuration>

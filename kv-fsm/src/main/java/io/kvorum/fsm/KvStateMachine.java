@@ -46,6 +46,7 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The Ratis state machine over one store: applies committed entries in groups, takes checkpoints,
@@ -309,7 +310,9 @@ public final class KvStateMachine extends BaseStateMachine {
                 listener.logIsSuperseded();
               }
               setLastAppliedTermIndex(checkpointer.begin());
-              LOG.info("{}: {}", getId(), log.plan(store.appliedPosition(), checkpointer.begin()));
+              boolean replays = log.last() > store.appliedPosition().index();
+              LOG.atLevel(replays ? Level.INFO : Level.DEBUG)
+                  .log("{}: {}", getId(), log.plan(store.appliedPosition(), checkpointer.begin()));
               if (store.appliedPosition().isAfter(LogPosition.NONE)) {
                 listener.applied(store.appliedPosition());
               }

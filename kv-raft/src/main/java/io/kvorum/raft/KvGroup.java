@@ -101,7 +101,10 @@ public final class KvGroup {
     return name;
   }
 
-  /** The replicated store of the group, with the request timeout of the node. */
+  /**
+   * The replicated store of the group, with the request timeout of the node. The usual store is
+   * {@link KvNode#kv()}.
+   */
   public ReplicatedKv kv() {
     return replica().kv();
   }

@@ -69,7 +69,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The groups that a node hosts beside its first one. They share its port, its threads and its disk
  * reserve. Each has a log, a store and a leader of its own, so there is no order between the writes
- * of two groups. They start again with the node.
+ * of two groups. The groups start again with the node. Most services need no further group, and use
+ * only {@link KvNode#kv()}.
  *
  * <pre>{@code
  * KvGroup orders = node.groups().add("orders", members); // on each of the members
@@ -275,6 +276,8 @@ public final class KvGroups {
    * <p>A group whose data a node has {@link #remove deleted} begins anew only when all members have
    * made this call and none has old data: a member that was away could bring them back.
    *
+   * <p>The usual store, {@link KvNode#kv()}, needs no such call.
+   *
    * @param name 1 to 64 lower-case letters, digits, '-', '_' and '.', beginning with a letter or a
    *     digit
    * @param members all members, this node included, as in {@link KvNode.Builder#group}
@@ -328,7 +331,7 @@ public final class KvGroups {
    * host that is lost. The new replica first gets the data, while the others go on without it; see
    * {@link KvGroup#members}. It goes on trying until it is a member; {@link #sharded} uses the
    * others on this node as long as it lacks data. If the replica runs already, it is returned. From
-   * now on it starts with the node.
+   * now on it starts with the node. The usual store, {@link KvNode#kv()}, needs no such call.
    *
    * @throws UnavailableException if no other node says that it has the group
    * @throws StoreFailedException if its directory cannot be used
@@ -443,7 +446,7 @@ public final class KvGroups {
   }
 
   /**
-   * A group that this node hosts.
+   * A further group that this node hosts. The usual store is {@link KvNode#kv()}.
    *
    * @throws UnknownGroupException if it does not
    */
@@ -865,6 +868,9 @@ public final class KvGroups {
    *
    * <p>These groups are written only through this store: they refuse keys that they do not hold.
    * Keys that a group held before, outside of its range, are not seen.
+   *
+   * <p>Most services need only {@link KvNode#kv()}, which can be {@link #FIRST spread} over groups
+   * too.
    *
    * @throws UnavailableException if no routes are defined
    */

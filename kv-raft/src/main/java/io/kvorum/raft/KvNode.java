@@ -51,16 +51,18 @@ import org.slf4j.LoggerFactory;
  * One replica of a replicated store, embedded in this process.
  *
  * <pre>{@code
- * try (KvNode node = KvNode.open(dir)) {
- *   node.localStore().put(key, value); // of this replica alone
+ * KvNode.Builder settings = KvNode.builder().dataDir(dir).seeds(seeds).replicas(3);
+ * try (KvNode node = settings.address(address).start()) {
  *   node.kv().put(key, value);
  *   return node.kv().get(key);
  * }
  * }</pre>
  *
- * <p>{@link #open} starts a group of one replica. A group of three is three nodes, usually in three
- * processes. Each has the same {@link Builder#group} and its own {@link Builder#peer}. They may
- * start in any order. Until a majority is up, calls end with UnavailableException.
+ * <p>Start three nodes, usually in three processes, with the same {@link Builder#seeds seeds} and
+ * {@link Builder#replicas replicas(3)}. The nodes form the cluster by themselves, and later nodes
+ * join it. Then read and write through {@link #kv()} on any node. Without a majority of the
+ * replicas, calls end with UnavailableException. A process that holds no replica uses a {@link
+ * KvorumClient}.
  *
  * <p><b>Durability.</b> An acknowledged write is fsynced in the Raft log of a majority, in every
  * sync mode. It survives killed processes and lost power as long as a majority of the directories
@@ -109,6 +111,11 @@ public final class KvNode implements AutoCloseable {
     this.first = KvGroup.of(host.settings().cluster(), group);
     this.groups = new KvGroups(host, group.seat().port(), group);
     RouteCalls.register(group.dispatcher(), groups, host.threads().users());
+    LOG.info(
+        "{}: started at {}, with its data in {}",
+        id(),
+        host.settings().self().address(),
+        host.directory().root());
     group.start();
     groups.start();
     groups.watchOver();
@@ -125,8 +132,11 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * Starts a group of one replica in this directory, which is created if it is missing. The replica
-   * listens on a free port of the loopback interface. Throws the same as {@link Builder#start}.
+   * Starts a single node for a first try, in a directory that is created if it is missing. The node
+   * listens on a free port of the loopback interface. The usual way to start is {@link
+   * Builder#seeds seeds} with {@link Builder#replicas replicas(3)}; a later start of that kind on
+   * this directory, without an id, keeps the data. This method throws the same as {@link
+   * Builder#start}.
    */
   public static KvNode open(Path dir) {
     return builder().dataDir(dir).start();
@@ -143,8 +153,9 @@ public final class KvNode implements AutoCloseable {
   }
 
   /**
-   * The replicated store, with the builder's request timeout. It is the first group, until you
-   * {@link KvGroups#FIRST spread} it over further groups.
+   * The replicated store, with the builder's request timeout. This is the usual way to read and
+   * write. The store is the first group, until you {@link KvGroups#FIRST spread} it over further
+   * groups.
    */
   public ReplicatedKv kv() {
     return first.kv();
@@ -152,7 +163,7 @@ public final class KvNode implements AutoCloseable {
 
   /**
    * The groups that this node hosts beside its first one. Each has a log and a store of its own, so
-   * each has an order and a leader of its own.
+   * each has an order and a leader of its own. Most services need only {@link #kv()}.
    */
   public KvGroups groups() {
     return groups;
@@ -167,7 +178,8 @@ public final class KvNode implements AutoCloseable {
    * A store that belongs to this replica alone, for data that your service keeps on each host. It
    * is never replicated, and nothing that the leader sends changes it. Write it with the direct
    * family; every write is fsynced, or refused with DiskFullException while {@link #isDiskLow}. The
-   * raft family is refused. Closing the store does nothing; the node closes it.
+   * raft family is refused. Closing the store does nothing; the node closes it. The usual,
+   * replicated store is {@link #kv()}.
    */
   public MvccStore localStore() {
     return localView;
@@ -176,7 +188,7 @@ public final class KvNode implements AutoCloseable {
   /**
    * A read-only view of this replica's copy of the replicated key space, as far as the replica has
    * applied the log. It reads at any timestamp, and is not linearizable. Every write is refused.
-   * Closing it does nothing.
+   * Closing the view does nothing. The usual way to read and write is {@link #kv()}.
    */
   public MvccStore store() {
     return first.store();
@@ -480,6 +492,7 @@ public final class KvNode implements AutoCloseable {
       synchronized (lifecycle) {
         closeParts();
       }
+      LOG.info("{}: closed", id());
       closed.complete(null);
     } catch (Throwable e) {
       // The stores may have to stay open. The threads of the node end all the same.
@@ -550,21 +563,33 @@ public final class KvNode implements AutoCloseable {
     return group.state().serving();
   }
 
-  /** The settings of a replica. */
+  /**
+   * The settings of a node. The usual node needs {@link #dataDir}, {@link #seeds} and {@link
+   * #replicas replicas(3)}, and between hosts also {@link #tls}. Nodes that share a host each need
+   * {@link #peer(String, String)} too. {@link #group}, {@link #join} and {@link #init} are for
+   * operators who manage the members by hand.
+   */
   public interface Builder {
 
     /** The directory in which the replica keeps everything. Required. */
     Builder dataDir(Path dir);
 
-    /** This replica: its name in the group and the address it listens on. */
+    /**
+     * The id of this node, and the address under which the other nodes reach it. With {@link
+     * #seeds}, both have defaults. A node with this setting alone founds a group of one; the usual
+     * way is to add {@link #seeds} and {@link #replicas replicas(3)}.
+     */
     Builder peer(String id, String address);
 
-    /** This replica: its name in the group. The group string holds its address. */
+    /**
+     * The id of this node. Its address comes from {@link #address} or the default of {@link
+     * #seeds}, or from {@link #group}.
+     */
     Builder peer(String id);
 
     /**
-     * The address under which the others reach a replica with {@link #seeds}, {@code host:port}.
-     * The id comes from {@link #peer(String)}, or else from the name of this host.
+     * The address under which the other nodes reach a node with {@link #seeds}, {@code host:port}.
+     * The id comes from {@link #peer(String)}, or has the default that {@link #seeds} describes.
      */
     default Builder address(String address) {
       throw new UnsupportedOperationException("this builder takes no address without an id");
@@ -586,32 +611,41 @@ public final class KvNode implements AutoCloseable {
       throw new UnsupportedOperationException("this builder waits for no cluster");
     }
 
-    /** All replicas, this one included: {@code n1=host:port,n2=host:port,...}. */
+    /**
+     * Names all replicas by hand, this one included: {@code n1=host:port,n2=host:port,...}. Each
+     * node also needs its own {@link #peer(String)}. The usual way is {@link #seeds} with {@link
+     * #replicas replicas(3)} instead.
+     */
     Builder group(String peers);
 
     /**
-     * Addresses of some or all instances, {@code host:port,host:port}, instead of {@link #group}
-     * and {@link #join}. A DNS name with several addresses stands for all of them. Every instance
-     * may get the same seeds at every start. Unless {@link #peer} or {@link #address} say
-     * otherwise, its id is the first label of its host name, and its address is its host name with
-     * the port of the seeds.
+     * Addresses of some or all nodes, {@code host:port,host:port}. Together with {@link #replicas
+     * replicas(3)}, this is the usual way to start. Give every node the same seeds at every start.
+     * A DNS name with several addresses stands for all of them.
      *
-     * <p>An instance on an empty directory joins the cluster of the seeds. With {@link #replicas},
-     * seeds that are all empty form a new cluster. Without it they never do: a cluster begins by
-     * {@link #init}, {@link #restore} or {@link Recovery}, and {@link #start} throws
+     * <p>A node on an empty directory joins the cluster of the seeds. With {@link #replicas}, seeds
+     * that are all empty form a new cluster. Without that setting they never do: a cluster then
+     * begins by {@link #init}, {@link #restore} or {@link Recovery}, and {@link #start} throws
      * UnavailableException if no seed answers within the request timeout.
+     *
+     * <p>The default {@link #address} of a node is its host name with the port of the seeds. The
+     * default {@link #peer(String) id} is the first label of the host name. A directory that has
+     * run alone, as after {@link KvNode#open}, keeps its id and its data instead, and the other
+     * nodes join it. Only one such directory can grow into a cluster. On that host the node keeps
+     * the id from then on, also after a lost disk.
      */
     default Builder seeds(String addresses) {
       throw new UnsupportedOperationException("this builder takes no seeds");
     }
 
     /**
-     * Has the cluster keep so many voting replicas of each group by itself, 1 to 7. Without this
-     * setting, members change only by calls such as {@link KvNode#addMember}.
+     * The number of voting replicas that the cluster keeps of each group, 1 to 7; 3 is usual.
+     * Without this setting, members change only by calls such as {@link KvNode#addMember}.
      *
      * <p>With {@link #seeds}, the cluster also forms by itself, once every seed runs on an empty
      * directory and no member of an earlier cluster is heard. A DNS name must lead to at least this
-     * many instances. {@link #start} waits for that, so start the instances side by side.
+     * many nodes. {@link #start} waits until the cluster is founded, so start the nodes side by
+     * side. The founder is the only voter until the others have caught up, which takes seconds.
      */
     default Builder replicas(int count) {
       throw new UnsupportedOperationException("this builder places no replicas");
@@ -632,7 +666,8 @@ public final class KvNode implements AutoCloseable {
     /**
      * Founds a new group: prepares the data directory of its first replica, durably on return. Call
      * it once, for one replica, and never as a part of the start: after a lost disk it could found
-     * a second group.
+     * a second group. The usual way, {@link #seeds} with {@link #replicas replicas(3)}, needs no
+     * such call.
      *
      * @throws io.kvorum.api.InvalidArgumentException if the directory holds a replica's data, one
      *     of the {@link #seeds} is a member of this cluster, or {@link #group} or {@link #join}
@@ -647,7 +682,8 @@ public final class KvNode implements AutoCloseable {
      * {@code host:port,host:port}, and {@link #peer(String, String)} with the address under which
      * the others reach this replica. {@link #start} asks these members for all others. The replica
      * then gets a copy of the data in the background, and votes once it has everything. Later
-     * starts may use the same settings.
+     * starts may use the same settings. The usual way is {@link #seeds} with {@link #replicas
+     * replicas(3)} instead.
      */
     default Builder join(String addresses) {
       throw new UnsupportedOperationException("this builder joins no group");
@@ -729,7 +765,8 @@ public final class KvNode implements AutoCloseable {
     /**
      * How long the outcomes of this node's writes are remembered after its last sign of life, from
      * 1 s to 24 h; 1 h by default. For that long, {@link ReplicatedKv#outcomeOf} can still answer
-     * after the node was killed.
+     * after the node was killed. This setting has nothing to do with HTTP sessions; its Spring
+     * property is {@code kvorum.outcome-time-to-live}.
      */
     Builder sessionTimeToLive(Duration timeToLive);
 
@@ -800,8 +837,8 @@ public final class KvNode implements AutoCloseable {
      * ends. An interrupt does not break off a start that has begun; the thread stays interrupted.
      *
      * <p>A replica that is named alone, at a fixed address and on an empty directory, first listens
-     * for three election timeouts, 3 to 30 seconds. If a group calls it as its member, it joins
-     * that group. Otherwise it founds one.
+     * for three election timeouts, 3 to 30 seconds. If a group calls the replica as its member, the
+     * replica joins that group. Otherwise the replica founds a group of one.
      *
      * @throws UnavailableException if the calling thread is interrupted already, or the cluster of
      *     the seeds is not found in time

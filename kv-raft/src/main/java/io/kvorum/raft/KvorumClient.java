@@ -6,6 +6,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.rpc.HostNames;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -31,9 +32,10 @@ import java.util.stream.Stream;
  * }
  * }</pre>
  *
- * <p>A client finds the members through its seeds, sends each call to the leader, and follows when
- * the leader or the members change. It may start before the cluster: until a leader answers, calls
- * wait, and end with UnavailableException at their deadline.
+ * <p>Give a client the seeds of the nodes, and read and write through {@link #kv()}. The client
+ * finds the members through its seeds, sends each call to the leader, and follows when the leader
+ * or the members change. A client may start before the cluster: until a leader answers, calls wait,
+ * and end with UnavailableException at their deadline.
  *
  * <p>A client stays with the first history that it has seen. After the cluster was restored,
  * recovered or founded anew, its calls end with UnavailableException: start another client.
@@ -55,14 +57,18 @@ public final class KvorumClient implements AutoCloseable {
     return new Builder();
   }
 
-  /** The store that {@link KvNode#kv} is on a node. Does not wait. */
+  /**
+   * The replicated store, the same as {@link KvNode#kv} on a node. This is the usual way to read
+   * and write. The call does not wait.
+   */
   public ReplicatedKv kv() {
     return remote.kv(null);
   }
 
   /**
-   * The store of a {@link KvGroups further group}. Does not wait. While no node has the group, its
-   * calls end with UnavailableException.
+   * The store of a {@link KvGroups further group}; most services need only {@link #kv()}. The call
+   * does not wait. While no node has the group, the calls of the store end with
+   * UnavailableException.
    *
    * @throws InvalidArgumentException if no group can have this name
    */
@@ -72,7 +78,8 @@ public final class KvorumClient implements AutoCloseable {
   }
 
   /**
-   * The store that {@link KvGroups#sharded} is on a node. The first call reads the routes.
+   * The sharded store, the same as {@link KvGroups#sharded} on a node; most services need only
+   * {@link #kv()}. The first call reads the routes.
    *
    * @throws io.kvorum.api.UnavailableException if none are defined, or the cluster does not answer
    *     within the request timeout
@@ -138,7 +145,9 @@ public final class KvorumClient implements AutoCloseable {
     private int requests = NodeSettings.DEFAULT_WRITES_IN_FLIGHT;
     private long bytes = NodeSettings.DEFAULT_BYTES_IN_FLIGHT;
 
-    private Builder() {}
+    private Builder() {
+      RatisLogLevels.recommend();
+    }
 
     /**
      * Addresses of some or all nodes, {@code host:port,host:port}. Required. A host name may have

@@ -12,6 +12,7 @@ import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.raft.internal.clock.MovableClock;
 import io.kvorum.raft.internal.node.Bootstrap;
 import io.kvorum.raft.internal.node.DataDirectory;
+import io.kvorum.raft.internal.node.DefaultId;
 import io.kvorum.raft.internal.node.GroupProfile;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.MemberNames;
@@ -19,6 +20,7 @@ import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.RaftSettings;
 import io.kvorum.raft.internal.node.RestoredDirectory;
 import io.kvorum.raft.internal.node.Startup;
+import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -46,6 +48,8 @@ import org.jspecify.annotations.Nullable;
 final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target {
 
   static final String DEFAULT_ID = "n1";
+  private static final String USUAL_WAY =
+      "The usual way is to give all replicas the same seeds and replicas(3)";
   private static final String DEFAULT_CLUSTER = "kvorum";
   private static final long HIGHEST_MEMTABLES_TWICE = 256L << 20;
   private static final int MOST_REPLICAS = 7;
@@ -97,6 +101,10 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private List<String> seeds = List.of();
   private @Nullable NodeListener listener;
   private @Nullable Function<String, Optional<String>> addresses;
+
+  NodeBuilder() {
+    RatisLogLevels.recommend(); // some settings load classes of Ratis already
+  }
 
   @Override
   public KvNode.Builder dataDir(Path dir) {
@@ -416,12 +424,19 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
     }
     if (announced != null && (seeds.isEmpty() || peer != null)) {
       throw new InvalidArgumentException(
-          "address is for a replica with seeds, in the place of peer(id, address)");
+          "address is for a replica with seeds, in the place of peer(id, address). " + USUAL_WAY);
     }
     Member self = peer;
     Map<String, Member> members = group;
+    String hostId = null;
     if (self == null && !seeds.isEmpty()) {
-      self = ofThisHost();
+      String address = announced != null ? announced.address() : addressOfThisHost();
+      String id = idInGroup;
+      if (id == null) {
+        hostId = MemberNames.idOf(MemberNames.ownHost(namePatience()));
+        id = DefaultId.of(dir, hostId);
+      }
+      self = Member.of(id, address);
     } else if (idInGroup != null) {
       self = inGroup(idInGroup, members);
     } else if (self == null && members == null) {
@@ -471,7 +486,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
         route,
         seeds.isEmpty() ? join : seeds,
         bootstrap(self, members.size()),
-        new Startup(bind == null ? null : bound, startTimeout),
+        new Startup(bind == null ? null : bound, startTimeout, hostId),
         listener,
         transport,
         addresses,
@@ -480,22 +495,18 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
         GroupProfile.first(options));
   }
 
-  /* What the settings leave open comes from the host name and the seeds. */
-  private Member ofThisHost() {
-    Member given = announced;
-    String id = idInGroup;
-    if (given != null) {
-      return Member.of(
-          id != null ? id : MemberNames.idOf(MemberNames.ownHost(namePatience())), given.address());
-    }
+  private String addressOfThisHost() {
     List<Integer> ports =
         seeds.stream().map(seed -> Member.of("seed", seed).port()).distinct().toList();
     if (ports.size() > 1) {
       throw new InvalidArgumentException(
-          "the seeds have the ports " + ports + ", so this replica needs an address of its own");
+          "the seeds have the ports "
+              + ports
+              + ", so this replica needs an address of its own: set address(\"host:port\") to one of"
+              + " the seeds, and on a shared host also peer(id). "
+              + USUAL_WAY);
     }
-    String host = MemberNames.ownHost(namePatience());
-    return Member.of(id != null ? id : MemberNames.idOf(host), host + ":" + ports.get(0));
+    return MemberNames.ownHost(namePatience()) + ":" + ports.get(0);
   }
 
   private Duration namePatience() {
@@ -527,7 +538,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private static Member inGroup(String id, @Nullable Map<String, Member> members) {
     if (members == null) {
       throw new InvalidArgumentException(
-          "peer " + id + " has no address: give it one, or name the group");
+          "peer " + id + " has no address: give it one, or name the group. " + USUAL_WAY);
     }
     Member listed = members.get(id);
     if (listed == null) {

@@ -7,6 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.node.Bootstrap;
+import io.kvorum.raft.internal.node.DefaultId;
 import io.kvorum.raft.internal.node.DeferredFork;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.HostProcess;
@@ -43,6 +44,9 @@ final class NodeStart {
     HostProcess.protect();
     DeferredFork.finish(given, given.allowedLevel());
     NodeSettings settings = given.bootstrap() == Bootstrap.LONE ? LoneStart.resolve(given) : given;
+    if (DefaultId.isOfGroupOfOne(settings)) {
+      return grow(settings, node);
+    }
     if (!settings.join().isEmpty()) {
       return new NodeStart(Joining.withMembers(settings)).run(node);
     }
@@ -59,6 +63,20 @@ final class NodeStart {
         }
       }
     }
+  }
+
+  private static KvNode grow(NodeSettings settings, Opening node) {
+    DefaultId.checkBeforeStart(settings);
+    KvNode started = new NodeStart(Joining.withMembers(settings)).run(node);
+    Opened running = new Opened();
+    KvNode unused = running.add(started);
+    try {
+      DefaultId.checkAfterStart(settings);
+    } catch (RuntimeException | Error e) {
+      running.undo(e);
+      throw e;
+    }
+    return started;
   }
 
   private KvNode run(Opening node) {

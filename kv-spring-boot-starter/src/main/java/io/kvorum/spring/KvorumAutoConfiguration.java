@@ -49,8 +49,8 @@ public class KvorumAutoConfiguration {
   }
 
   @Bean
-  static RatisLogLevels kvorumLogLevels() {
-    return new RatisLogLevels();
+  static BootLogLevels kvorumLogLevels() {
+    return new BootLogLevels();
   }
 
   /** The replica. It is never lazy: the other replicas count on it. */

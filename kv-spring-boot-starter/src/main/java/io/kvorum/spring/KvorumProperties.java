@@ -20,16 +20,24 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The settings of a replica that most services need; a {@link KvNodeCustomizer} sets the others.
- * One that is missing has the default of {@link KvNode.Builder}.
+ * The properties {@code kvorum.*}. The usual service sets {@code kvorum.data-dir}, the same {@code
+ * kvorum.seeds} on all instances, {@code kvorum.replicas=3} and the TLS files, and injects {@link
+ * io.kvorum.api.ReplicatedKv}. With {@code kvorum.data-dir} alone, the service runs a single node
+ * for a first try, whose directory can grow into a cluster later.
+ *
+ * <p>This record holds a part of the properties; the configuration metadata lists all. A property
+ * that is not set has the default of {@link KvNode.Builder}. A {@link KvNodeCustomizer} makes the
+ * settings that take code, such as a listener.
  *
  * @param dataDir Directory for all data of the replica. Required.
- * @param id Name of this replica within its group. With seeds, the host name by default.
- * @param address Address under which the other replicas reach this one, host:port. The group may
- *     name it instead.
- * @param group All replicas, this one included: n1=host:port,n2=host:port,n3=host:port. Without it
- *     the replica is alone.
- * @param join Members of a running group that this replica joins, host:port,host:port.
+ * @param id Name of this replica within its group. With seeds, the host name by default; a
+ *     directory that has run alone keeps its own id.
+ * @param address Address under which the other replicas reach this one, host:port. With seeds, the
+ *     host name and the port of the seeds by default.
+ * @param group All replicas, named by hand: n1=host:port,n2=host:port,n3=host:port. The usual way
+ *     is kvorum.seeds with kvorum.replicas=3 instead.
+ * @param join Members of a running group that this replica joins, host:port,host:port. The usual
+ *     way is kvorum.seeds with kvorum.replicas=3 instead.
  * @param cluster Name of the cluster. Replicas of different clusters do not talk to each other.
  * @param tls Certificates of the replicas. With them, replicas encrypt and prove who they are.
  * @param insecureTransport Whether to talk to other hosts without TLS. Only for a network that
@@ -140,7 +148,9 @@ public record KvorumProperties(
     } else if (address != null && seeds != null) {
       builder.address(address);
     } else if (address != null) {
-      throw new InvalidArgumentException("kvorum.address is set, but kvorum.id is missing");
+      throw new InvalidArgumentException(
+          "kvorum.address is set, but kvorum.id is missing. The usual way needs no id:"
+              + " give all instances the same kvorum.seeds and kvorum.replicas=3");
     } else {
       set(id, builder::peer);
     }

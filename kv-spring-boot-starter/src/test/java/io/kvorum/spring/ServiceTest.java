@@ -421,7 +421,7 @@ class ServiceTest {
   @Test
   void ratisGetsTheRecommendedLevelsUnlessTheServiceHasSetOthers() {
     assertThat(levels("INFO", null, null)).isEqualTo("WARN ERROR");
-    assertThat(levels("INFO", "WARN", null)).isEqualTo("WARN ERROR");
+    assertThat(levels("INFO", "WARN", null)).isEqualTo("WARN WARN");
     assertThat(levels("INFO", "DEBUG", null)).isEqualTo("DEBUG DEBUG");
     assertThat(levels("INFO", null, "INFO")).isEqualTo("WARN INFO");
     assertThat(levels("OFF", null, null)).isEqualTo("OFF OFF");

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
+import io.kvorum.testkit.FreePorts;
 import java.net.CookieManager;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -246,6 +247,25 @@ class StarterTest {
     try (ConfigurableApplicationContext context =
         start(Customized.class, "kvorum.data-dir=" + dir, "kvorum.cluster=ignored")) {
       assertThat(context.getBean(KvNode.class).statistics().cluster()).isEqualTo("orders");
+    }
+  }
+
+  @Test
+  void aFirstTryGoesOnWithSeedsAndWithoutAnId() {
+    SpringApplication application = new SpringApplication(Service.class);
+    application.setWebApplicationType(WebApplicationType.NONE);
+    try (ConfigurableApplicationContext context = application.run("--kvorum.data-dir=" + dir)) {
+      context.getBean(ReplicatedKv.class).put(KEY, KEY);
+    }
+    List<String> seeds = FreePorts.choose(3).stream().map(port -> "127.0.0.1:" + port).toList();
+    try (ConfigurableApplicationContext context =
+        application.run(
+            "--kvorum.data-dir=" + dir,
+            "--kvorum.address=" + seeds.get(0),
+            "--kvorum.seeds=" + String.join(",", seeds),
+            "--kvorum.replicas=3")) {
+      assertThat(context.getBean(KvNode.class).id()).isEqualTo("n1");
+      assertThat(context.getBean(ReplicatedKv.class).get(KEY)).isEqualTo(KEY);
     }
   }
 

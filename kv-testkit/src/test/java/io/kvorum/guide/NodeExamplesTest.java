@@ -30,9 +30,13 @@ class NodeExamplesTest {
   }
 
   private byte[] written(Path dir) {
+    KvNode.open(dir).close(); // a directory of a first try waits for no other seed
+    List<String> all = FreePorts.choose(3).stream().map(port -> "127.0.0.1:" + port).toList();
+    String seeds = String.join(",", all);
+    String address = all.get(0);
     // javadoc: KvNode
-    try (KvNode node = KvNode.open(dir)) {
-      node.localStore().put(key, value); // of this replica alone
+    KvNode.Builder settings = KvNode.builder().dataDir(dir).seeds(seeds).replicas(3);
+    try (KvNode node = settings.address(address).start()) {
       node.kv().put(key, value);
       return node.kv().get(key);
     }

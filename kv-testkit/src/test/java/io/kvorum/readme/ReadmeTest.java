@@ -1,58 +1,152 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.readme;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.process.JavaCommand;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** The README's program is compiled and run as a reader would do it, on ports that are free. */
 class ReadmeTest {
 
   private static final Path README = Path.of("..", "README.md");
+  private static final Path SLF4J_SIMPLE = Path.of("target", "slf4j-simple.jar").toAbsolutePath();
+  private static final int SCREEN_LINES = 25;
+  private static final String LOGBACK_AT_INFO =
+      """
+      <configuration>
+        <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
+          <encoder><pattern>%level %logger - %msg%n</pattern></encoder>
+        </appender>
+        <root level="INFO"><appender-ref ref="out"/></root>
+      </configuration>
+      """;
+
+  /** A starved machine earns these warnings, and a new JDK warns of native code by itself. */
+  private static final Pattern OF_THE_MACHINE =
+      Pattern.compile(
+          "JvmPauseMonitor|^GC pool |^No GCs detected|waiting for the cluster"
+              + "|the data directory is new[.] If|^WARNING: |^(NOTE: )?Picked up ");
 
   @TempDir Path folder;
 
   @Test
-  void theProgramOfTheReadmeRuns() throws Exception {
-    String program = program(Files.readString(README));
+  @Tag("slow")
+  void theProgramRunsTwiceAndLogsAScreenful() throws Exception {
+    String page = Files.readString(README);
+    int start = page.indexOf("```java\n") + "```java\n".length();
+    String program = page.substring(start, page.indexOf("```\n", start));
     List<Integer> ports = FreePorts.choose(3);
     for (int i = 0; i < 3; i++) {
       assertThat(program).contains("127.0.0.1:" + (7101 + i));
       program = program.replace("127.0.0.1:" + (7101 + i), "127.0.0.1:" + ports.get(i));
     }
-    Path file = Files.writeString(folder.resolve("Hello.java"), program);
-    Path out = folder.resolve("out");
-    Path errors = folder.resolve("errors");
-    Process process =
-        new ProcessBuilder(
-                JavaCommand.of(
-                    folder,
-                    List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"),
-                    file.toString(),
-                    List.of()))
-            .directory(folder.toFile())
-            .redirectOutput(out.toFile())
-            .redirectError(errors.toFile())
-            .start();
-    try {
-      assertThat(process.waitFor(2, TimeUnit.MINUTES)).as("it ends").isTrue();
-      assertThat(process.exitValue()).as("%s", Files.readString(errors, UTF_8)).isZero();
-      assertThat(Files.readString(out, UTF_8)).contains("visits of /home: 1");
-    } finally {
-      process.destroyForcibly();
+    String source = Files.writeString(folder.resolve("Hello.java"), program).toString();
+
+    List<String> first = run(withLogback(source));
+    tellsItsStory(first, 1);
+    assertThat(String.join("\n", first))
+        .contains("founding the cluster", "n2: joining the cluster", "n3: joining the cluster");
+
+    tellsItsStory(run(withSlf4jSimple(source)), 2);
+  }
+
+  private static void tellsItsStory(List<String> lines, int visits) {
+    String result = "visits of /home: " + visits;
+    assertThat(lines).contains(result);
+    // A slow machine may repeat a step of the placement.
+    assertThat(lines.stream().distinct()).hasSizeLessThanOrEqualTo(SCREEN_LINES);
+    assertThat(lines).allMatch(line -> line.equals(result) || line.contains("INFO io.kvorum."));
+    for (String id : List.of("n1", "n2", "n3")) {
+      assertThat(String.join("\n", lines))
+          .containsSubsequence(id + ": started at", result, id + ": closed");
+    }
+    assertThat(lines).anyMatch(line -> line.contains("n1: the leader of kvorum is n1"));
+  }
+
+  @Test
+  void slf4jSimpleKeepsTheLevelsOfItsUserAndShowsWarnings() throws Exception {
+    Files.writeString(
+        folder.resolve("simplelogger.properties"),
+        "org.slf4j.simpleLogger.log.org.apache.ratis.grpc=info");
+    assertThat(run(withSlf4jSimple(Messages.class.getName())))
+        .map(line -> line.replace("[main] ", ""))
+        .containsExactly(
+            "WARN org.apache.ratis.server - warning",
+            "INFO org.apache.ratis.grpc.server.GrpcLogAppender - detail",
+            "WARN org.apache.ratis.grpc.server.GrpcLogAppender - warning");
+  }
+
+  /** Logs in the name of Ratis. */
+  public static final class Messages {
+
+    private Messages() {}
+
+    public static void main(String[] args) {
+      KvNode.Builder unused = KvNode.builder();
+      for (String name : List.of("server", "grpc.server.GrpcLogAppender")) {
+        LoggerFactory.getLogger("org.apache.ratis." + name).info("detail");
+        LoggerFactory.getLogger("org.apache.ratis." + name).warn("warning");
+      }
     }
   }
 
-  private static String program(String page) {
-    int start = page.indexOf("```java\n") + "```java\n".length();
-    return page.substring(start, page.indexOf("```\n", start));
+  private List<String> withLogback(String main) throws Exception {
+    Path settings = Files.writeString(folder.resolve("info.xml"), LOGBACK_AT_INFO);
+    return java(main, "-Dlogback.configurationFile=" + settings);
+  }
+
+  private List<String> withSlf4jSimple(String main) {
+    assertThat(SLF4J_SIMPLE).as("the build copies it").exists();
+    List<String> command = new ArrayList<>(java(main, "-Xlog:disable"));
+    command.removeIf(option -> option.startsWith("-XX:SharedArchiveFile"));
+    int at = command.indexOf("-cp") + 1;
+    Stream<String> others =
+        Stream.of(command.get(at).split(File.pathSeparator, -1))
+            .filter(entry -> !new File(entry).getName().startsWith("logback-"));
+    command.set(
+        at,
+        Stream.concat(others, Stream.of(SLF4J_SIMPLE.toString(), folder.toString()))
+            .collect(Collectors.joining(File.pathSeparator)));
+    return command;
+  }
+
+  private List<String> java(String main, String option) {
+    return JavaCommand.of(
+        folder, List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", option), main, List.of());
+  }
+
+  /** The lines of both output streams. */
+  private List<String> run(List<String> command) throws Exception {
+    Path out = folder.resolve("out");
+    Process process =
+        new ProcessBuilder(command)
+            .directory(folder.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(out.toFile())
+            .start();
+    try {
+      assertThat(process.waitFor(2, TimeUnit.MINUTES)).as("it ends").isTrue();
+      assertThat(process.exitValue()).as("%s", Files.readString(out)).isZero();
+      return Files.readAllLines(out).stream()
+          .filter(OF_THE_MACHINE.asPredicate().negate())
+          .toList();
+    } finally {
+      process.destroyForcibly();
+    }
   }
 }

@@ -22,6 +22,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Run it once, for one replica. Then start all replicas with the same seeds.",
+      "The usual way needs no init: with the same seeds and replicas(3), the nodes form the cluster by themselves.",
       "Exit code: 0 done, 1 it failed, 2 the directory holds a replica or the options cannot be"
           + " used."
     })

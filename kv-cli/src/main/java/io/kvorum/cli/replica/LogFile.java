@@ -34,6 +34,7 @@ public final class LogFile {
     Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
     context.getLogger("io.kvorum").setLevel(Level.INFO);
+    context.getLogger("org.apache.ratis").setLevel(Level.WARN); // with its appenders' warnings
     root.addAppender(appender);
   }
 

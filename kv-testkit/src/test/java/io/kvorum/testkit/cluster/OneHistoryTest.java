@@ -105,7 +105,7 @@ class OneHistoryTest {
   void withSeedsAnEmptyDirectoryOnlyJoins() {
     assertThatThrownBy(() -> start(seeded(1, "n1").requestTimeout(Duration.ofMillis(300))))
         .isInstanceOf(UnavailableException.class)
-        .hasMessageContaining("kv init");
+        .hasMessageContainingAll("replicas(3)", "kv init");
     assertThat(folder.resolve("n1")).doesNotExist();
 
     List<KvNode> nodes = grown(2);

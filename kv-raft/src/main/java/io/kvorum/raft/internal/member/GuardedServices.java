@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -41,6 +42,7 @@ public final class GuardedServices implements GrpcServices {
   private final GrpcServicesImpl services;
   private final Eligibilities eligibilities;
   private final Dialling dialling;
+  private final BiConsumer<GrpcServicesImpl, RaftPeerId> cut;
   private final String scope = UUID.randomUUID() + "/";
 
   // guarded by this
@@ -51,9 +53,14 @@ public final class GuardedServices implements GrpcServices {
 
   /**
    * @param builder of Ratis's services, without a way to begin connections
+   * @param cut ends Ratis's connections to a peer at once
    */
   public GuardedServices(
-      GrpcServicesImpl.Builder builder, Eligibilities eligibilities, Dialling dialling) {
+      GrpcServicesImpl.Builder builder,
+      Eligibilities eligibilities,
+      Dialling dialling,
+      BiConsumer<GrpcServicesImpl, RaftPeerId> cut) {
+    this.cut = cut;
     this.services = builder.setServerSslContextForClient(dialling.toAll()).build();
     this.eligibilities = eligibilities;
     this.dialling = dialling;
@@ -244,9 +251,14 @@ public final class GuardedServices implements GrpcServices {
 
   @Override
   public void close() throws IOException {
+    List<RaftPeerId> peers;
     synchronized (this) {
       reached.keySet().forEach(peer -> HostNames.move(name(peer), null));
+      peers = addresses.keySet().stream().filter(peer -> !peer.equals(services.getId())).toList();
     }
+    // An appender has two streams, and Ratis forgets one when the follower ends the other. It would
+    // wait 3 s for the end of that stream.
+    peers.forEach(peer -> cut.accept(services, peer));
     services.close();
   }
 }

@@ -86,7 +86,13 @@ public final class PortGuard implements ServerInterceptor {
     Connected group = groups.get(append.getServerRequest().getRaftGroupId().getId());
     return group != null
         && group.isFrom(append.getServerRequest().getRequestorId(), sender)
+        && !isOvertaken(append)
         && follows(append);
+  }
+
+  private boolean isOvertaken(AppendEntriesRequestProto append) {
+    VoteGate gate = eligibilities.gateFor(append.getServerRequest());
+    return gate != null && gate.isOvertaken(append.getLeaderTerm());
   }
 
   /* Of any group that is here. */
@@ -123,6 +129,8 @@ public final class PortGuard implements ServerInterceptor {
         if (message instanceof RequestVoteRequestProto vote) {
           closed = true;
           answer(vote, caller, call);
+        } else if (message instanceof AppendEntriesRequestProto append && isOvertaken(append)) {
+          call.request(1); // Ratis would refuse it, and warn of a leader that it does not recognize
         } else if (mayPass(message, caller)) {
           super.onMessage(message);
           afterChangeOfLog(message);

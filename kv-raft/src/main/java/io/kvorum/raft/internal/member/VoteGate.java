@@ -44,10 +44,12 @@ public final class VoteGate {
   private static final class HandOver {
     final String leader;
     final long term;
+    final long beganNanos;
     final CountDownLatch answered = new CountDownLatch(1);
     volatile boolean hasSteppedDown;
 
-    HandOver(String leader, long term) {
+    HandOver(String leader, long term, long beganNanos) {
+      this.beganNanos = beganNanos;
       this.leader = leader;
       this.term = term;
     }
@@ -209,8 +211,20 @@ public final class VoteGate {
     if (!mayStand()) {
       return false;
     }
-    handOver = new HandOver(leader, term + 1);
+    handOver = new HandOver(leader, term + 1, now());
     return true;
+  }
+
+  /**
+   * Whether a message of this term was overtaken by the hand-over that its sender has just begun.
+   * The sender hears of the new term by the request for its vote, so the message needs no answer.
+   */
+  boolean isOvertaken(long term) {
+    HandOver given = handOver;
+    return given != null
+        && term == given.term - 1
+        && now() - given.beganNanos < longestPromiseNanos
+        && voter.durableTerm() >= given.term;
   }
 
   /**

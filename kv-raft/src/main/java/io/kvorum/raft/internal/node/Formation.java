@@ -90,6 +90,12 @@ final class Formation {
       for (int rounds = 0; ; rounds++) {
         Map<String, String> members = round(links, listened.hasPassed());
         if (members != null) {
+          if (!members.isEmpty()) {
+            LOG.info(
+                "{}: joining the cluster of {}",
+                settings.self().id(),
+                String.join(" ", members.keySet()));
+          }
           return members;
         } else if (deadline.hasPassed()) {
           throw new UnavailableException(

@@ -54,10 +54,11 @@ public final class Joining {
               ? new Formation(settings, InetAddress::getAllByName).members()
               : ask(settings);
     }
+    NodeSettings named = DefaultId.amongMembers(settings, found);
     Map<String, Member> members = new LinkedHashMap<>();
     found.forEach((id, address) -> members.put(id, Member.of(id, address)));
-    members.put(settings.self().id(), settings.self());
-    return settings.withMembers(members.values());
+    members.put(named.self().id(), named.self());
+    return named.withMembers(members.values());
   }
 
   private static boolean knowsItsGroup(NodeSettings settings, Set<String> stored) {
@@ -107,7 +108,8 @@ public final class Joining {
                 + ": "
                 + silent
                 + (settings.bootstrap() == Bootstrap.SEEDS
-                    ? ". If the group is new, found it with kv init on one replica"
+                    ? ". If the cluster is new, set replicas(3), in Spring Boot kvorum.replicas=3, and"
+                        + " start all seeds side by side: they form the cluster. Without replicas, kv init founds it"
                     : ""),
             null);
       }
@@ -117,27 +119,38 @@ public final class Joining {
 
   /** Refuses to found a group if one of the seeds is a member of it already. */
   static void checkNoGroup(NodeSettings settings) {
-    Collection<String> addresses = addresses(settings);
-    for (String address : addresses) {
-      PeerAnswer answer;
-      try {
-        answer =
-            askMembers(settings, address, settings.requestTimeout().toMillis() / addresses.size());
-      } catch (CompletionException e) {
-        continue; // the seeds of a new group do not run yet
-      }
-      if (answer instanceof PeerAnswer.Members members && members.group().equals(group(settings))) {
-        throw new InvalidArgumentException(
-            "cluster "
-                + settings.cluster()
-                + " exists already, at "
-                + address
-                + "; start this replica without init, and it joins");
-      }
-    }
+    running(settings, addresses(settings))
+        .forEach(
+            (address, members) -> {
+              if (members.group().equals(group(settings))) {
+                throw new InvalidArgumentException(
+                    "cluster "
+                        + settings.cluster()
+                        + " exists already, at "
+                        + address
+                        + "; start this replica without init, and it joins");
+              }
+            });
   }
 
-  private static Collection<String> addresses(NodeSettings settings) {
+  /** The answers of the replicas that run at these addresses, within the request timeout. */
+  static Map<String, PeerAnswer.Members> running(
+      NodeSettings settings, Collection<String> addresses) {
+    long millis = settings.requestTimeout().toMillis() / addresses.size();
+    Map<String, PeerAnswer.Members> answers = new LinkedHashMap<>();
+    for (String address : addresses) {
+      try {
+        if (askMembers(settings, address, millis) instanceof PeerAnswer.Members members) {
+          answers.put(address, members);
+        }
+      } catch (CompletionException e) {
+        // No replica runs there.
+      }
+    }
+    return answers;
+  }
+
+  static Collection<String> addresses(NodeSettings settings) {
     return settings.bootstrap() == Bootstrap.SEEDS
         ? Seeds.of(settings, InetAddress::getAllByName).addresses()
         : settings.join();

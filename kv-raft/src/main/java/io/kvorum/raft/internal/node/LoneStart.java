@@ -84,7 +84,7 @@ public final class LoneStart {
                   + settings.self().id()
                   + " has an empty directory, and replica "
                   + caller
-                  + " counts it as a member of a group that exists; start it with seeds(\"host:port\"), the addresses of the members",
+                  + " counts it as a member of a group that exists; start it with seeds(\"host:port\"), the addresses of the members, and as a rule with replicas(3)",
               null);
         }
       }

@@ -179,6 +179,12 @@ public record NodeSettings(
     return with(self, List.copyOf(all), join, bootstrap);
   }
 
+  /** The same under another id, before the members are known. */
+  NodeSettings withId(String id) {
+    Member member = Member.of(id, self.address());
+    return with(member, List.of(member), join, bootstrap);
+  }
+
   /** The same for a lone replica that joins the group at these addresses. */
   NodeSettings calledBy(List<String> group) {
     return with(self, members, group, Bootstrap.CALLED);

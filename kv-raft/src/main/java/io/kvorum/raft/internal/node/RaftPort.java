@@ -311,6 +311,8 @@ public final class RaftPort {
   public void close() throws IOException {
     releaseHost.run();
     heartbeats.close();
+    // Ratis listens until its groups are closed, and logs each append to one of them as an error.
+    hosted.groups().keySet().forEach(group -> guard.disconnect(RaftGroupId.valueOf(group)));
     raft.close();
   }
 

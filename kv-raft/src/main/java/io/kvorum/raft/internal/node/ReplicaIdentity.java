@@ -41,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * cluster     name of the cluster
  * replica     name of the replica
+ * host        the host, by the first label of its name, on which a start without an id keeps the
+ *             replica's name; see {@link DefaultId}
  * members     names of all members, as the last start named them, with spaces between them
  * start       the newest start, see {@link Incarnation}
  * earlier     the starts before it, newest first, 32 at most, with spaces between them
@@ -69,6 +71,7 @@ public final class ReplicaIdentity implements Memory {
   private static final String CHECKSUM = "#crc32c=";
   private static final String CLUSTER = "cluster";
   private static final String REPLICA = "replica";
+  private static final String HOST = "host";
   private static final String MEMBERS = "members";
   private static final String START = "start";
   private static final String OLDER_COPY = "olderCopy";
@@ -121,7 +124,7 @@ public final class ReplicaIdentity implements Memory {
                 + directory
                 + " was interrupted; do it again before the replica starts");
       }
-      compare(directory, properties, settings.cluster(), replica);
+      new ReplicaIdentity(file, properties, members).compare(directory, settings);
       if (properties.containsKey(FENCED_BY)) {
         throw new ReplicaIdentity(file, properties, members)
             .fenced(properties.getProperty(FENCED_BY));
@@ -149,6 +152,10 @@ public final class ReplicaIdentity implements Memory {
       if (settings.bootstrap() == Bootstrap.CALLED) {
         properties.setProperty(CALLED_BY, String.join(" ", settings.join()));
       }
+    }
+    String hostId = settings.startup().hostId();
+    if (settings.bootstrap() == Bootstrap.SEEDS && hostId != null && !hostId.equals(replica)) {
+      properties.setProperty(HOST, hostId);
     }
     // A replica that has joined and is left alone has not become a founder.
     if (settings.join().isEmpty() || members.size() > 1 || !properties.containsKey(MEMBERS)) {
@@ -249,13 +256,31 @@ public final class ReplicaIdentity implements Memory {
    */
   void check(NodeSettings settings) {
     if (!properties.containsKey(RECOVERS)) { // claim tells of that
-      compare(settings.dataDir(), properties, settings.cluster(), settings.self().id());
+      compare(settings.dataDir(), settings);
     }
   }
 
   /** Whether the directory was made or last started as that of a group of one. */
   boolean isAlone() {
     return replica().equals(properties.getProperty(MEMBERS));
+  }
+
+  /** Whether the replica is the only voter of its group, or is about to found one. */
+  boolean holdsGroupOfOne() {
+    Path directory = file.toAbsolutePath().resolveSibling(".").normalize();
+    try {
+      Set<String> voters = StoredMembers.read(DataDirectory.log(directory, cluster())).keySet();
+      return voters.isEmpty()
+          ? isAlone()
+          : voters.equals(Set.of(replica())) && (isAlone() || remembers());
+    } catch (IOException e) {
+      throw DataDirectory.unusable(directory, e);
+    }
+  }
+
+  /** The host on which a start without an id keeps the name of the replica; mostly null. */
+  @Nullable String host() {
+    return properties.getProperty(HOST);
   }
 
   /** Addresses of the group that has called this replica at its first start; mostly none. */
@@ -497,17 +522,28 @@ public final class ReplicaIdentity implements Memory {
         : text.endsWith("\n");
   }
 
-  private static void compare(Path directory, Properties found, String cluster, String replica) {
-    if (!found.getProperty(CLUSTER).equals(cluster)
-        || !found.getProperty(REPLICA).equals(replica)) {
+  private void compare(Path directory, NodeSettings settings) {
+    boolean isOfCluster = cluster().equals(settings.cluster());
+    if (!isOfCluster || !replica().equals(settings.self().id())) {
       throw new InvalidArgumentException(
           directory
               + " holds the data of "
-              + words(found.getProperty(CLUSTER), found.getProperty(REPLICA))
+              + words(cluster(), replica())
               + "; this is "
-              + words(cluster, replica)
-              + ": check dataDir, peer and cluster");
+              + words(settings.cluster(), settings.self().id())
+              + ": check dataDir, peer and cluster"
+              + (isOfCluster && settings.bootstrap() == Bootstrap.SEEDS
+                  ? adviceOnId(settings)
+                  : ""));
     }
+  }
+
+  private String adviceOnId(NodeSettings settings) {
+    return settings.startup().hostId() == null && (host() != null || holdsGroupOfOne())
+        ? ". To go on with this directory, leave the id out, or set it to " + replica()
+        : ". If this is that replica, perhaps under a new host name, set the id to "
+            + replica()
+            + ". If the directory is a copy, move it away";
   }
 
   private static void compareMembers(
@@ -527,7 +563,8 @@ public final class ReplicaIdentity implements Memory {
               + ", and this start names "
               + text(members).replace(" ", ", ")
               + ". A start does not change the members of a group: start this replica as before,"
-              + " and each new one with join(\"host:port\"), the address of a member");
+              + " and each new one with join(\"host:port\"), the address of a member. The usual way is"
+              + " to give all replicas the same seeds and replicas(3)");
     }
   }
 

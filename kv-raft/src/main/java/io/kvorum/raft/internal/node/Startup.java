@@ -9,5 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bind the replica with the address that it listens on; null: the announced one
  * @param timeout how long a node with seeds and replicas waits for its cluster
+ * @param hostId the first label of the host name, for a node with seeds that was given no id, see
+ *     {@link DefaultId}; otherwise null
  */
-public record Startup(@Nullable Member bind, Duration timeout) {}
+public record Startup(@Nullable Member bind, Duration timeout, @Nullable String hostId) {}

@@ -111,7 +111,8 @@ public final class Appenders implements RpcType {
                 .setServer(server)
                 .setCustomizer(GrpcConfigKeys.Server.servicesCustomizer(parameters)),
             parameters.getNonNull(ADMISSIONS, Eligibilities.class),
-            parameters.getNonNull(DIALLING, Dialling.class));
+            parameters.getNonNull(DIALLING, Dialling.class),
+            RaftConnections::cut);
       }
 
       @Override

@@ -15,6 +15,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -163,7 +164,8 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
       @Override
       public void onCancel() {
         // A server that closes breaks off the streams to it. Ratis would warn of each.
-        if (turns.values().stream().anyMatch(Turn::isAlive)) {
+        // So does a leader that closes, with its streams of appends.
+        if (!isOfAppends(call) && turns.values().stream().anyMatch(Turn::isAlive)) {
           super.onCancel();
         }
       }
@@ -192,6 +194,12 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
         }
       }
     };
+  }
+
+  private static boolean isOfAppends(ServerCall<?, ?> call) {
+    return RaftServerProtocolServiceGrpc.getAppendEntriesMethod()
+        .getFullMethodName()
+        .equals(call.getMethodDescriptor().getFullMethodName());
   }
 
   private @Nullable Turn turnOf(Object message) {

@@ -23,9 +23,15 @@ final class KeptSignal extends AwaitForSignal {
     kept.take();
   }
 
+  /* Ratis stops an appender by an interrupt, and would warn of the exception. */
   @Override
-  public boolean await(long time, TimeUnit unit) throws InterruptedException {
-    return kept.poll(time, unit) != null;
+  public boolean await(long time, TimeUnit unit) {
+    try {
+      return kept.poll(time, unit) != null;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
   }
 
   @Override

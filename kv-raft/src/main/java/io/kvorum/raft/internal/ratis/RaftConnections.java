@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.util.PeerProxyMap;
@@ -54,7 +55,7 @@ public final class RaftConnections {
 
   private void lookAt(String peer) {
     RaftPeerId id = RaftPeerId.valueOf(peer);
-    List<ManagedChannel> shared = channels(id);
+    List<ManagedChannel> shared = channels(services.unguarded(), id);
     for (int i = 0; i < shared.size(); i++) {
       if (isDead(new Line(peer, i), shared.get(i))) {
         shared.forEach(ManagedChannel::shutdownNow); // Ratis would wait 3 s for each
@@ -82,8 +83,13 @@ public final class RaftConnections {
     return isDead;
   }
 
-  private List<ManagedChannel> channels(RaftPeerId peer) {
-    PeerProxyMap<?> clients = services.unguarded().getProxies();
+  /** Ends the connections to a peer, and all streams on them. */
+  static void cut(GrpcServicesImpl services, RaftPeerId peer) {
+    channels(services, peer).forEach(ManagedChannel::shutdownNow);
+  }
+
+  private static List<ManagedChannel> channels(GrpcServicesImpl services, RaftPeerId peer) {
+    PeerProxyMap<?> clients = services.getProxies();
     try {
       return RatisInternals.channels(clients.getProxy(peer));
     } catch (IOException e) {

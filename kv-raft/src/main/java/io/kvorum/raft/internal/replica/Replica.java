@@ -79,6 +79,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -139,6 +140,7 @@ public final class Replica {
   private final Health health;
   private final Statistics statistics;
   private final @Nullable Callbacks callbacks;
+  private final AtomicReference<String> loggedLeader = new AtomicReference<>("");
   private volatile Runnable wakeFirst = () -> {};
 
   /** Gives a group its place at the port of the node. */
@@ -411,7 +413,11 @@ public final class Replica {
               Threads.start("kvorum-" + host.id() + "-failed", this::stopAfterFailure);
               wakeListener();
             },
-            this::wakeListener);
+            () -> {
+              logLeader();
+              wakeListener();
+            });
+    logLeader(); // a group of one may have elected it already
     if (callbacks != null) {
       callbacks.start();
     }
@@ -433,6 +439,16 @@ public final class Replica {
     host.keeper().add(host.settings().cluster(), parts);
     level.start();
     new FailureDetector(server, links, scheduler).start();
+  }
+
+  private void logLeader() {
+    server
+        .leader()
+        .filter(leader -> !leader.equals(loggedLeader.getAndSet(leader)))
+        .ifPresent(
+            leader ->
+                LOG.info(
+                    "{}: the leader of {} is {}", host.id(), host.settings().cluster(), leader));
   }
 
   /* Any replica, this one included. */

@@ -147,6 +147,20 @@ final class VoteGateTest {
     assertThat(clock.nanos()).isGreaterThanOrEqualTo(promisedNanos);
   }
 
+  @Test
+  void aHandOverOvertakesOnlyMessagesOfItsTermAndOnlyForAWhile() throws IOException {
+    follow(THREE, LONG);
+    assertThat(gate.takesOver("n2", TERM)).isTrue();
+    assertThat(gate.isOvertaken(TERM)).as("before the new term").isFalse();
+
+    assertThat(gate.follows(header("n3", "n1"), TERM + 1, Stream::empty)).isTrue();
+    assertThat(gate.isOvertaken(TERM)).isTrue();
+    assertThat(gate.isOvertaken(TERM + 1)).isFalse();
+
+    clock.advance(LONG);
+    assertThat(gate.isOvertaken(TERM)).as("a leader that has not heard of it").isFalse();
+  }
+
   // ---- V3 ------------------------------------------------------------------------------------
 
   @Test

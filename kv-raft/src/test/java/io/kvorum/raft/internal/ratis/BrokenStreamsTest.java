@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -12,17 +13,22 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
-/** A stream that breaks off is news, unless this server breaks it off because it closes. */
+/** A stream that breaks off is news, unless the closing of a replica breaks it off. */
 class BrokenStreamsTest {
 
   @Test
   void ofAServerThatClosesAreNoErrors() {
-    assertThat(told(true)).isEqualTo(1);
-    assertThat(told(false)).isZero();
+    assertThat(told(true, RaftServerProtocolServiceGrpc.getInstallSnapshotMethod())).isEqualTo(1);
+    assertThat(told(false, RaftServerProtocolServiceGrpc.getInstallSnapshotMethod())).isZero();
+  }
+
+  @Test
+  void ofALeaderThatEndsItsAppendsAreNoErrors() {
+    assertThat(told(true, RaftServerProtocolServiceGrpc.getAppendEntriesMethod())).isZero();
   }
 
   /* How often Ratis, which would warn, hears of it. */
-  private static int told(boolean alive) {
+  private static <Q, A> int told(boolean alive, MethodDescriptor<Q, A> method) {
     RaftGroupId group = RaftGroupId.randomId();
     AppendsInTurn appends = new AppendsInTurn(1);
     appends.add(group, (copy, bytes, last) -> {});
@@ -30,10 +36,10 @@ class BrokenStreamsTest {
     AtomicInteger told = new AtomicInteger();
     appends
         .interceptCall(
-            new DeadCall(),
+            new DeadCall<>(method),
             new Metadata(),
             (call, headers) ->
-                new ServerCall.Listener<String>() {
+                new ServerCall.Listener<Q>() {
                   @Override
                   public void onCancel() {
                     told.incrementAndGet();
@@ -73,7 +79,13 @@ class BrokenStreamsTest {
     }
   }
 
-  private static final class DeadCall extends ServerCall<String, String> {
+  private static final class DeadCall<Q, A> extends ServerCall<Q, A> {
+
+    private final MethodDescriptor<Q, A> method;
+
+    DeadCall(MethodDescriptor<Q, A> method) {
+      this.method = method;
+    }
 
     @Override
     public void request(int messages) {}
@@ -82,7 +94,7 @@ class BrokenStreamsTest {
     public void sendHeaders(Metadata headers) {}
 
     @Override
-    public void sendMessage(String message) {}
+    public void sendMessage(A message) {}
 
     @Override
     public void close(Status status, Metadata trailers) {}
@@ -93,8 +105,8 @@ class BrokenStreamsTest {
     }
 
     @Override
-    public MethodDescriptor<String, String> getMethodDescriptor() {
-      throw new UnsupportedOperationException();
+    public MethodDescriptor<Q, A> getMethodDescriptor() {
+      return method;
     }
   }
 }

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The levels of Ratis in a Logback of the test's own. */
+class RatisLogLevelsTest {
+
+  private static final String APPENDER = "org.apache.ratis.grpc.server.GrpcLogAppender";
+
+  @ParameterizedTest
+  @CsvSource({
+    "INFO, io.kvorum, DEBUG, WARN, ERROR",
+    "DEBUG, io.kvorum, DEBUG, WARN, ERROR",
+    "WARN, io.kvorum, DEBUG, WARN, ERROR",
+    "OFF, io.kvorum, DEBUG, OFF, OFF",
+    "INFO, org.apache.ratis, INFO, INFO, INFO",
+    "INFO, org.apache.ratis, WARN, WARN, WARN",
+    "INFO, org.apache, DEBUG, DEBUG, DEBUG",
+    "INFO, org.apache.ratis.grpc, DEBUG, WARN, DEBUG"
+  })
+  void onlyALevelOfTheRootIsOverridden(
+      String root, String logger, String level, String ofRatis, String ofAppender) {
+    LoggerContext logback = new LoggerContext();
+    logback.getLogger("ROOT").setLevel(Level.toLevel(root));
+    logback.getLogger(logger).setLevel(Level.toLevel(level));
+
+    for (int starts = 0; starts < 2; starts++) {
+      RatisLogLevels.recommend(LogBackends.of(logback).orElseThrow());
+
+      assertThat(logback.getLogger("org.apache.ratis.server").getEffectiveLevel())
+          .hasToString(ofRatis);
+      assertThat(logback.getLogger(APPENDER).getEffectiveLevel()).hasToString(ofAppender);
+    }
+  }
+}
