@@ -81,6 +81,12 @@ public record NodeSettings(
   /** The longest value that fits into a log entry, whatever the store allows. */
   public static final int MAX_VALUE_BYTES = 256 * 1024 * 1024;
 
+  // The defaults of the settings that come in pairs.
+  public static final Duration DEFAULT_ELECTION_MIN = Duration.ofMillis(600);
+  public static final Duration DEFAULT_ELECTION_MAX = Duration.ofMillis(1100);
+  public static final int DEFAULT_WRITES_IN_FLIGHT = 4096;
+  public static final long DEFAULT_BYTES_IN_FLIGHT = 64L << 20;
+
   /** No settings allow a longer log entry. */
   public static final int LONGEST_ENTRY_BYTES = MAX_VALUE_BYTES + 2 * 1024 * 1024;
 
@@ -171,6 +177,12 @@ public record NodeSettings(
   /** The same with all members of the group that is joined. */
   NodeSettings withMembers(Collection<Member> all) {
     return with(self, List.copyOf(all), join, bootstrap);
+  }
+
+  /** The same under another id, before the members are known. */
+  NodeSettings withId(String id) {
+    Member member = Member.of(id, self.address());
+    return with(member, List.of(member), join, bootstrap);
   }
 
   /** The same for a lone replica that joins the group at these addresses. */
