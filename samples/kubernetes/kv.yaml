@@ -18,7 +18,6 @@ data:
     kvorum.tls.allow-join=*.${DOMAIN}
     management.endpoint.health.probes.enabled=true
     management.endpoints.web.exposure.include=health,prometheus
-    logging.level.org.apache.ratis=warn
     spring.mvc.formcontent.filter.enabled=false
     notes.report-every=10s
   # A pod comes back at a new IP address, and the JVM would remember the old one for 30 s.

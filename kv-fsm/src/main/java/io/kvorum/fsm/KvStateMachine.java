@@ -49,20 +49,20 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The Ratis state machine over one store: applies committed entries in groups, takes checkpoints,
- * installs those of the leader.
+ * The Ratis state machine over one store: applies committed entries in batches, takes checkpoints,
+ * installs the leader's checkpoints.
  *
- * <p>The store stays its owner's, who closes it after this. As long as this state machine is open
- * nobody else may write the store.
+ * <p>The store's owner closes the store after this state machine. As long as this state machine is
+ * open no other code may write the store.
  *
- * <p><b>Failure</b> (D6). The first failure of a write, a sync, a rename or a decoding stops it for
- * good: the futures of what was queued complete exceptionally, later entries and checkpoints are
- * refused with {@link StoreFailedException}, and the listener is told once.
+ * <p><b>Failure</b> (D6). The first failure of a write, a sync, a rename or a decoding stops the
+ * state machine for good: the futures of the queued entries complete exceptionally, later entries
+ * and checkpoints are refused with {@link StoreFailedException}, and the listener is told once.
  *
  * <p><b>Threads.</b> Ratis calls: its updater thread hands entries over, takes checkpoints and
  * reinitializes; a thread that receives a checkpoint pauses; any thread starts transactions and
  * queries. Entries are written by a thread of this object's own, checkpoints that are due by
- * another.
+ * another thread.
  *
  * @hidden
  */
@@ -71,10 +71,10 @@ public final class KvStateMachine extends BaseStateMachine {
   /*
    * Implementation notes.
    *
-   * Two positions. P, the store's applied position, is what the data says; it decides what is
-   * skipped (D5). Ratis's "last applied" is how far Ratis's own walk over the log has come: it
-   * begins at the newest checkpoint, or before the first entry, and only rises. After a restart it
-   * runs behind P until the skipping is over.
+   * Two positions. P, the store's applied position, is stored with the data; it decides which
+   * entries are skipped (D5). Ratis's "last applied" is how far Ratis's own walk over the log has
+   * come: it begins at the newest checkpoint, or before the first entry, and only rises. After a
+   * restart it runs behind P until the skipping is over.
    */
 
   private static final Logger LOG = LoggerFactory.getLogger(KvStateMachine.class);
@@ -85,7 +85,7 @@ public final class KvStateMachine extends BaseStateMachine {
   /** Below the three seconds after which a leader gives an append up. */
   private static final long LONGEST_HOLD_BACK_MILLIS = 2_000;
 
-  /** Longer than the write of a group takes, on a slow disk too. */
+  /** Longer than the write of an apply batch takes, on a slow disk too. */
   private static final long STANDSTILL_MILLIS = 500;
 
   // Immutable after construction.
@@ -104,11 +104,12 @@ public final class KvStateMachine extends BaseStateMachine {
   private volatile RaftServer.@Nullable Division division;
 
   /**
-   * @param store what the entries are applied to; its owner closes it after this
-   * @param log what the Raft log holds; checked against store and checkpoints before anything is
+   * @param store the store to which entries are applied; its owner closes it after this state
+   *     machine
+   * @param log the range of the Raft log; checked against store and checkpoints before anything is
    *     applied
    * @param schedule when checkpoints are taken
-   * @param tail what of the log stays below a checkpoint
+   * @param tail the part of the log that stays below a checkpoint
    */
   public KvStateMachine(
       CheckpointableStore store,
@@ -120,7 +121,10 @@ public final class KvStateMachine extends BaseStateMachine {
     this(store, listener, limits, log, schedule, tail, System::currentTimeMillis);
   }
 
-  /** The same with another clock for what this replica proposes: milliseconds since 1970. */
+  /**
+   * Creates a state machine with another clock for this replica's proposals: milliseconds since
+   * 1970.
+   */
   public KvStateMachine(
       CheckpointableStore store,
       ReplicaListener listener,
@@ -171,12 +175,12 @@ public final class KvStateMachine extends BaseStateMachine {
           .setStateMachineContext(command.withClockHint(hint))
           .build();
     } catch (KvException | InvalidArgumentException e) {
-      // Thrown, it would leave the request in Ratis's retry cache without an answer.
+      // A thrown exception would leave the request in Ratis's retry cache without an answer.
       return transaction.setLogData(ByteString.EMPTY).build().setException(e);
     }
   }
 
-  /** Returns the clock as a timestamp. What is proposed from now on changes keys only above it. */
+  /** Returns the clock as a timestamp. Later proposals change keys only above that timestamp. */
   public long closeTimestamp() {
     return clock.close();
   }
@@ -188,7 +192,7 @@ public final class KvStateMachine extends BaseStateMachine {
     return super.startTransaction(entry, role);
   }
 
-  /** What Ratis calls beside each write of its log; nothing is stored that way. */
+  /** The hooks that Ratis calls beside each write of its log; nothing is stored that way. */
   @Override
   public DataApi data() {
     return fsyncs;
@@ -225,7 +229,7 @@ public final class KvStateMachine extends BaseStateMachine {
     return item.future();
   }
 
-  /** Checksums of what this replica was handed of the log. */
+  /** Checksums of the log entries that this replica was handed. */
   public LogDigests digests() {
     return digests;
   }
@@ -237,8 +241,9 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /*
-   * An exception has Ratis close its server. But one that is closing already waits until the rest of
-   * the log was handed over, and would wait for ever: so each entry of the rest fails by itself.
+   * An exception has Ratis close its server. But a server that is closing already waits until the
+   * rest of the log was handed over, and would wait for ever: so each entry of the rest fails by
+   * itself.
    */
   private void handOver(ApplyItem item, long bytes) {
     digests.add(item.position().index(), item.position().term(), item.logData());
@@ -265,7 +270,7 @@ public final class KvStateMachine extends BaseStateMachine {
     loop.fail(DiskFailure.of("the Raft log could not be written", cause));
   }
 
-  /* Only where a group costs an fsync does it pay to wait for what is committed. */
+  /* Only where a batch costs an fsync does it pay to wait for committed entries. */
   private long expected() {
     return store.syncMode() == SyncMode.SYNC ? committed() : RaftLog.INVALID_LOG_INDEX;
   }
@@ -321,10 +326,10 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /*
-   * Lets the log go up to an index, below 0 for not at all, even while a replica is away. Not left
-   * to Ratis, which counts entries but not their bytes, and keeps a tail of so many entries,
-   * whatever is in them. What it calls the snapshot index stays behind: it is told only of those
-   * that it asks for, and compares it with nothing else.
+   * Purges the log up to an index, below 0 for not at all, even while a replica is away. Not left
+   * to Ratis, which counts entries but not their bytes, and keeps a tail of a fixed number of
+   * entries, regardless of their size. Ratis's snapshot index stays behind: Ratis is told only of
+   * the checkpoints that it asks for, and compares that index with nothing else.
    */
   private void cut(long index) {
     RaftServer.Division known = index < 0 || !getServer().isDone() ? null : division();
@@ -337,8 +342,8 @@ public final class KvStateMachine extends BaseStateMachine {
    * Takes a checkpoint of everything handed over so far, when Ratis is asked for one.
    *
    * @return the index that is in the newest checkpoint, durable there and in the store (D4): the
-   *     earlier one's when nothing was applied since
-   * @throws IOException if it can be tried again later; nothing has failed
+   *     earlier checkpoint's index when nothing was applied since
+   * @throws IOException if the call can be tried again later; nothing has failed
    * @throws StoreFailedException if the state machine has stopped
    */
   @Override
@@ -350,8 +355,9 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Takes a checkpoint of everything handed over so far, unless the newest one is as new. When it
-   * cannot be taken now, as while one is installed that came from the leader, that is tried again.
+   * Takes a checkpoint of everything handed over so far, unless the newest checkpoint is as new. If
+   * a checkpoint cannot be taken now, as during the installation of the leader's checkpoint, the
+   * attempt is repeated.
    *
    * @return the position in the newest checkpoint, durable there and in the store; fails with
    *     UnavailableException at the timeout, with StoreFailedException if the state machine has
@@ -364,7 +370,7 @@ public final class KvStateMachine extends BaseStateMachine {
   /**
    * Keeps the newest checkpoint, and the log behind it, for a replica that is sent a copy.
    *
-   * @param replica as it stands in the log
+   * @param replica its name in the log
    * @return null if there is no checkpoint
    */
   public @Nullable HeldCheckpoint holdCheckpoint(String replica) {
@@ -372,13 +378,13 @@ public final class KvStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Another part of a checkpoint has come from the leader, and is about to be handed to Ratis. What
-   * came before is fsynced from time to time, and all of it before the last part: Ratis installs
-   * that under a lock without which no heartbeat is answered. What is left of other attempts is
-   * deleted.
+   * Another part of a checkpoint has come from the leader, and is about to be handed to Ratis. The
+   * earlier parts are fsynced from time to time, and all of them before the last part: Ratis
+   * installs the last part under a lock without which no heartbeat is answered. The remains of
+   * other attempts are deleted.
    *
-   * @param copy the id of the leader's attempt to send it
-   * @param last whether it is installed with this part
+   * @param copy the id of the leader's attempt to send the checkpoint
+   * @param last whether the checkpoint is installed with this part
    * @throws StoreFailedException if the disk has failed
    */
   public void beforePart(String copy, long bytes, boolean last) {
@@ -395,7 +401,7 @@ public final class KvStateMachine extends BaseStateMachine {
     return backlog.isHolding();
   }
 
-  /** Ratis is about to replace the directory of checkpoints by one it has received. */
+  /** Ratis is about to replace the directory of checkpoints by a directory that it has received. */
   @Override
   public void pause() {
     checkpointer.pause();
@@ -416,7 +422,7 @@ public final class KvStateMachine extends BaseStateMachine {
     listener.applied(store.appliedPosition());
   }
 
-  /** Finishes the group that is being written and stops; idempotent. The store stays open. */
+  /** Finishes the batch that is being written and stops; idempotent. The store stays open. */
   @Override
   public void close() throws IOException {
     getLifeCycle().checkStateAndClose(listener::closed);

@@ -42,7 +42,7 @@ final class PropertyNames {
           "tls.allow-admin",
           IGNORED);
 
-  private static final List<String> ALL =
+  static final List<String> ALL =
       Stream.concat(
               LISTS.stream(),
               Stream.of(

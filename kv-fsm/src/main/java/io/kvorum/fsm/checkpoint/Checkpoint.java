@@ -28,7 +28,7 @@ record Checkpoint(Path dir, CheckpointManifest manifest) {
     return "checkpoint-" + position.term() + "_" + position.index();
   }
 
-  /** The position that a directory's name tells; empty when it is no checkpoint's name. */
+  /** The position that a directory's name states; empty when it is no checkpoint's name. */
   static Optional<LogPosition> positionOf(Path dir) {
     Matcher matcher = NAME.matcher(dir.getFileName().toString());
     if (!matcher.matches()) {
@@ -47,7 +47,7 @@ record Checkpoint(Path dir, CheckpointManifest manifest) {
     return dir.resolve("store");
   }
 
-  /** Reads the checkpoint and all its files; an {@link IOException} names what is damaged. */
+  /** Reads the checkpoint and all its files; an {@link IOException} names the damaged file. */
   static Checkpoint verified(Path dir) throws IOException {
     Checkpoint checkpoint = listed(dir);
     checkpoint.manifest().verify(dir);

@@ -37,7 +37,7 @@ public final class CheckpointFile {
         .toList();
   }
 
-  /** Where it is, as long as its checkpoint is kept. */
+  /** The path of the file, as long as its checkpoint is kept. */
   public Path path() {
     return checkpoint.dir().resolve(entry.path());
   }
@@ -45,8 +45,9 @@ public final class CheckpointFile {
   /**
    * Reads the file and the manifest, and compares both with their hashes.
    *
-   * @return what is wrong; empty if they are sound, or a newer checkpoint has taken their place
-   * @throws UncheckedIOException if one cannot be opened, as with too many open files
+   * @return a description of the damage; empty if they are sound, or a newer checkpoint has taken
+   *     their place
+   * @throws UncheckedIOException if a file cannot be opened, as with too many open files
    */
   public Optional<String> damage() {
     try {

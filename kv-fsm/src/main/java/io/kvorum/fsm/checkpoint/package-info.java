@@ -3,7 +3,7 @@
  * Checkpoints of the store: taken beside the writes, kept while they are copied, sent to replicas
  * that the log does not reach any more, verified and installed.
  *
- * <p>Checkpoints are directories in the one that Ratis calls the state machine's:
+ * <p>Checkpoints are directories in Ratis's directory for the state machine:
  *
  * <pre>
  *   checkpoint-TERM_INDEX/store/...     the store's own files

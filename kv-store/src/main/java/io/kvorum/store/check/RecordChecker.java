@@ -22,13 +22,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Records arrive in the order of their first byte: d, g, h, m, n, s, u. So the
- * garbage index is known when the versions come by; a history record asks for its newest record by
- * key. The history records of one key arrive newest first, so what is next above one is the one
- * before it, or a linked version in between.
+ * Implementation notes. Records arrive in the order of their first byte: d, g, h, m, n, s, u. So
+ * the garbage index is known when the versions come by; a history record asks for its newest record
+ * by key. The history records of one key arrive newest first, so the next version above a history
+ * record is the record before it, or a linked version in between.
  */
 
-/** Takes the records of a store in key order and keeps what breaks an invariant of the format. */
+/**
+ * Takes the records of a store in key order and collects the violations of the format's invariants.
+ */
 final class RecordChecker {
 
   static final int MAX_PROBLEMS = 100;
@@ -44,7 +46,7 @@ final class RecordChecker {
 
   private final Set<Integer> ordinals = new HashSet<>();
 
-  /** Of the history records under way. */
+  /** The key of the history records under way. */
   private byte @Nullable [] historyKey;
 
   /** The commit timestamps of that key's versions, as far as they are known. */
@@ -181,7 +183,7 @@ final class RecordChecker {
     }
   }
 
-  /** F3; what the watermark has passed may have been collected. */
+  /** F3; versions that the watermark has passed may have been collected. */
   private void mustBeIndexed(byte[] key, long due, byte[] userKey, String why) {
     if (due > timestamps.minRetainedTs() && !garbage.contains(hash(due, userKey))) {
       problem(key, why + ", but no garbage record due at " + due + " names it (F3)");

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** The keys of the records of a store, see the package's grammar. */
 public final class StoreKeys {
 
-  /** The length of what tells the spaces apart. */
+  /** The length of the prefix that tells the spaces apart. */
   public static final int SPACE_BYTES = 1;
 
   private static final byte NEWEST = 'n';

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The generation in force of an open store: who may use it beside whom, how it is replaced, and how
- * it ends (R5, R6, R7).
+ * The generation in force of an open store: which calls may use it concurrently, how it is
+ * replaced, and how it ends (R5, R6, R7).
  *
  * <p>Lock order: write mutex, replacement, leases. The engine changes under all three.
  */
@@ -125,7 +125,10 @@ final class LiveEngine implements AutoCloseable {
     mutex.checkNotHeld();
   }
 
-  /** Told of the first failure, at once when there was one; also of later generations. */
+  /**
+   * The listener is told of the first failure, at once when there was one; also of later
+   * generations.
+   */
   void onFailure(Consumer<StoreFailedException> listener) {
     leases.enter(); // not enter(): a store that has failed is what this is about
     try {
@@ -136,7 +139,10 @@ final class LiveEngine implements AutoCloseable {
     }
   }
 
-  /** Builds the next generation beside the one in force, then puts it in force. */
+  /**
+   * Builds the next generation beside the generation in force, then puts the new generation in
+   * force.
+   */
   void replace(Supplier<Engine> build) {
     mutex.lock();
     replacement.lock();
@@ -170,7 +176,7 @@ final class LiveEngine implements AutoCloseable {
   /** Waits for all leases and a replacement; idempotent. */
   @Override
   public void close() {
-    replacement.lock(); // not the write mutex: a raft batch that nobody ends may hold that
+    replacement.lock(); // not the write mutex: an unended raft batch may hold that
     try {
       engine.database().closing();
       leases.close(

@@ -14,12 +14,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Implementation notes. Versions at or above the stored newest one form the way of links: all but
- * the highest go into undo records, the stored one first. What is written below it cannot be put
- * into a way that stands already, so it gets a record of its own.
+ * Implementation notes. Versions at or above the stored newest version form the way of links: all
+ * but the highest go into undo records, the stored version first. A version that is written below
+ * the stored version cannot be put into a way that stands already, so it gets a record of its own.
  */
 
-/** What a batch knows of one key: the stored newest version, and those it writes. */
+/**
+ * A batch's versions of one key: the stored newest version, and the versions that the batch writes.
+ */
 final class PendingVersions {
 
   private final RecordReader stored;
@@ -73,7 +75,7 @@ final class PendingVersions {
     return pending == null ? next : Math.min(next, pending);
   }
 
-  /** Of the stored newest version, which must be there. */
+  /** The older versions below the stored newest version, which must be there. */
   private OlderVersions older() {
     if (storedNewest == null) {
       throw new IllegalStateException("nothing is stored under the key");
@@ -111,7 +113,7 @@ final class PendingVersions {
 
   /**
    * Adds a version without a link. Its place is decided by timestamps alone: above the newest it
-   * becomes the newest, at an existing timestamp it replaces, below it is an older one.
+   * becomes the newest, at an existing timestamp it replaces, below it is an older version.
    */
   void add(byte[] version) {
     long ts = VersionBytes.commitTs(version);
@@ -138,7 +140,7 @@ final class PendingVersions {
   /**
    * Adds the records of the key to a write.
    *
-   * @param watermark what only older reads need is not linked any more
+   * @param watermark versions that only older reads need are not linked any more
    */
   void writeTo(BatchRecords batch, UndoWriter undo, long watermark) {
     if (late != null) {
@@ -162,7 +164,7 @@ final class PendingVersions {
     }
   }
 
-  /** What is stored keeps the link that it has. */
+  /** A stored version keeps the link that it has. */
   @SuppressWarnings("ReferenceEquality")
   private byte[] withLink(byte[] version, Link link, boolean hasHistory) {
     if (version == storedNewest) {

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads blobs: from this node, or from another one if this one lacks them or has them damaged.
+ * Reads blobs: from this node, or from another node if the local copy is missing or damaged.
  * Thread-safe.
  */
 public final class BlobSource {
@@ -39,9 +39,9 @@ public final class BlobSource {
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
 
   /**
-   * @param keeps whether what a read gets from another node stays here
-   * @param others the other nodes that may have them, by name
-   * @param ask asks one of them
+   * @param keeps whether a blob that is read from another node stays here
+   * @param others the other nodes that may have blobs, by name
+   * @param ask asks one of these nodes
    */
   public BlobSource(
       NodeBlobs node,
@@ -55,11 +55,11 @@ public final class BlobSource {
   }
 
   /**
-   * What the other nodes have answered.
+   * The answers of the other nodes.
    *
-   * @param content null: nobody gave it
+   * @param content null if no node returned the blob
    * @param isLost whether all have answered that they lack it
-   * @param why nobody gave it
+   * @param why the reason why no node returned the blob
    */
   private record Answer(byte @Nullable [] content, boolean isLost, String why) {
 
@@ -137,7 +137,7 @@ public final class BlobSource {
    * Gets a blob from another node, and stores it here.
    *
    * @return false if it is lost: every member has answered that it lacks it
-   * @throws UnavailableException if somebody who may have it did not answer
+   * @throws UnavailableException if a member that may have it did not answer
    * @throws DiskFullException if there is no room for it
    */
   public boolean fetch(Blob blob, Deadline deadline) {
@@ -157,7 +157,7 @@ public final class BlobSource {
     Set<String> asked = others.get();
     int without = 0;
     for (String member : asked) {
-      // A silent member leaves time for those after it.
+      // A silent member leaves time for the members that are asked after it.
       long shareMillis = deadline.remainingMillis() / (asked.size() - failures.size());
       try {
         PeerAnswer answer =
@@ -184,7 +184,8 @@ public final class BlobSource {
         failures.put(member, String.valueOf(e.getMessage()));
       }
     }
-    // A majority once had it. After lost disks or new members, a single one may be left with it.
+    // A majority once had the blob. After lost disks or new members, a single replica may be left
+    // with it.
     return new Answer(null, without == asked.size(), failures.toString());
   }
 }

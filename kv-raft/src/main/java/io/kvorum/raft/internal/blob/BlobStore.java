@@ -48,13 +48,13 @@ public final class BlobStore implements LocalBlobs {
   private final UncachedFiles files;
   private final AtomicLong temporaries = new AtomicLong();
 
-  /* Such a file stays until a sound one takes its place: it may be the best copy that is left. */
+  /* Such a file stays until a sound file takes its place: it may be the best copy that is left. */
   private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
   private final Object names = new Object();
   private final Set<String> storedInRound = new HashSet<>(); // guarded by names
 
-  /* Those who have renamed a file share the next fsync of the directory. */
+  /* Threads that have renamed a file share the next fsync of the directory. */
   private final AtomicLong renames = new AtomicLong();
   private final Object sync = new Object();
   private long synced; // guarded by sync: so many renames are durable
@@ -98,7 +98,7 @@ public final class BlobStore implements LocalBlobs {
   @Override
   public void store(Blob blob, ByteBuffer content) {
     synchronized (names) {
-      storedInRound.add(blob.sha256()); // first: from now on nobody deletes it
+      storedInRound.add(blob.sha256()); // first: from now on the blob is not deleted
     }
     try {
       if (!isSound(blob)) {
@@ -133,7 +133,8 @@ public final class BlobStore implements LocalBlobs {
     }
   }
 
-  /* After an error nobody knows which names will outlive a power loss, so it is the last one. */
+  /* After a failed fsync it is unknown which names will outlive a power loss, so the failure is
+   * final. */
   private void syncNames() throws IOException {
     long own = renames.incrementAndGet();
     synchronized (sync) {
@@ -202,7 +203,7 @@ public final class BlobStore implements LocalBlobs {
 
   // ---- deletion --------------------------------------------------------------------------------
 
-  /** Begins to remember which blobs are stored, in place of those that were stored before. */
+  /** Begins to remember which blobs are stored, in place of the blobs that were stored before. */
   public void beginRound() {
     synchronized (names) {
       storedInRound.clear();
@@ -216,7 +217,7 @@ public final class BlobStore implements LocalBlobs {
     }
   }
 
-  /** The hashes of all blobs that are here and for which the test says yes. */
+  /** The hashes of all blobs that are here and match the predicate. */
   public Set<String> find(Predicate<String> test) throws IOException {
     Set<String> found = new HashSet<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {

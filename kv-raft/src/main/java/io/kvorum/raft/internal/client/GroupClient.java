@@ -27,19 +27,21 @@ public interface GroupClient {
   /** Names the group in the ids of transactions. */
   long number();
 
-  /** What its store holds, for reading; may wait for another node. */
+  /** A reader of the group's store; may wait for another node. */
   StoreReader store();
 
   /**
-   * The same for one call: all its questions to other nodes end at the deadline. A cursor of it
-   * lives longer; each step of that may take as long as the call.
+   * A reader for one call: all its requests to other nodes end at the deadline. Its cursors live
+   * longer; each step of a cursor may take as long as the call.
    */
   StoreReader store(Deadline deadline);
 
-  /** A timestamp up to which all can be read; may be lower than what the group has come to. */
+  /**
+   * A timestamp up to which all commits can be read; may be lower than the group's newest commit.
+   */
   long lastCommitTs();
 
-  /** Completes once all up to a timestamp can be read. */
+  /** Completes once all commits up to a timestamp can be read. */
   CompletableFuture<Long> awaitTimestamp(long ts);
 
   /** Finds timestamps of this group alone. */
@@ -57,18 +59,18 @@ public interface GroupClient {
   /**
    * Watches the group alone.
    *
-   * @param progressEvery null: progress is not told
+   * @param progressEvery null: progress is not reported
    */
   Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs, @Nullable Duration progressEvery);
 
-  /** Whether a replica of this node has a leader, which is another one, and keeps up with it. */
+  /** Whether a replica of this node is a follower that keeps up with its leader. */
   default boolean followsClosely() {
     return false;
   }
 
   /**
-   * Where the first run of a transaction reads if this node follows closely. It waits only for what
-   * the node's own callers have written, because they are the most likely to read that.
+   * The timestamp at which the first run of a transaction reads if this node follows closely. Waits
+   * only for the writes of the node's own callers, who are most likely to read their own writes.
    */
   default CompletableFuture<Long> unconfirmedTimestamp(Deadline deadline) {
     return timestamps().find(ReadOptions.atLeast(writes().lastOwnCommitTs()), deadline);
@@ -86,24 +88,24 @@ public interface GroupClient {
   Serving serving();
 
   /**
-   * The newest timestamp, if a replica of this node leads and has applied all that the leaders
-   * before it have answered. Nobody has confirmed that it still leads.
+   * The newest timestamp, if a replica of this node leads and has applied every write that earlier
+   * leaders have acknowledged. No quorum has confirmed that the replica still leads.
    */
   OptionalLong leaderTimestamp();
 
   /**
-   * Has the log let time pass, or end a two-phase commit. That is taken whatever else is under way,
-   * and may be carried out twice.
+   * Has the log let time pass, or end a two-phase commit. The request is accepted regardless of the
+   * load, and may be carried out twice.
    */
   CompletableFuture<Reply> urgently(Request request, Deadline deadline);
 
-  /** Has the leader keep the writes of the group back. */
+  /** The calls that make the leader pause the group's writes. */
   BarrierCalls pauses();
 
-  /** Its members by name, and how each of them does; may wait for another node. */
+  /** The group's members by name, with their status; may wait for another node. */
   SortedMap<String, GroupMember> members();
 
-  /** Has a member lead it, and waits for that. */
+  /** Transfers leadership to a member, and waits for the transfer. */
   void lead(String member, Deadline deadline);
 
   /** Whether a replica of this node leads the group, and is ready to. */

@@ -36,17 +36,20 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
   private static final long CLOSE_SECONDS = 30;
   private static final long SLICE_BYTES = 128L << 20;
 
-  /** A store is quiet when it has written less than so many bytes in so long. */
+  /** A store is quiet when it has written less than this many bytes in the quiet period. */
   private static final long QUIET_BYTES = 1L << 20;
 
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** A quiet store is compacted for so many collected bytes, if they are also a tenth of it. */
+  /**
+   * A quiet store is compacted once this many bytes were collected, if they are also a tenth of the
+   * store.
+   */
   private static final long WORTH_BYTES = 16L << 20;
 
   private static final long WORTH_WHEN_LOW_BYTES = 4L << 20;
 
-  /** A job rests so many times as long as it has run. */
+  /** A job pauses for this multiple of its running time. */
   private static final int RESTS = 4;
 
   private static final long SHORTEST_REST_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -65,7 +68,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
   private volatile Optional<String> damage = Optional.empty();
   private volatile boolean closed;
 
-  /** The value of {@link StoreFiles#collectedBytes} from which a quiet store is looked at. */
+  /** The value of {@link StoreFiles#collectedBytes} from which a quiet store is checked. */
   private volatile long worthBytes = WORTH_BYTES;
 
   // Guarded by this.
@@ -88,7 +91,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
     this.advance = advance;
   }
 
-  /** Begins; once. */
+  /** Starts the upkeep; call once. */
   public synchronized void start(Scheduler scheduler) {
     if (Files.exists(repair.scratch())) {
       new Job("the remains of a repair stay", repair::clear).begin();
@@ -220,7 +223,8 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
     void run() throws IOException;
   }
 
-  /* One that fails is still due afterwards. A failed store or checkpoint stops the replica itself. */
+  /* A job that fails is still due afterwards. A failed store or checkpoint stops the replica
+   * itself. */
   private final class Job {
     private final String ifFailed;
     private final Work work;

@@ -35,7 +35,8 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Ratis's server sends to other replicas. Its requests for votes pass the {@link VoteGate}.
+ * The services through which Ratis's server sends to other replicas. Its requests for votes pass
+ * the {@link VoteGate}.
  */
 public final class GuardedServices implements GrpcServices {
 
@@ -72,7 +73,7 @@ public final class GuardedServices implements GrpcServices {
         });
   }
 
-  /** Ratis's own, which its appenders need. */
+  /** Ratis's own services, which its appenders need. */
   public GrpcServicesImpl unguarded() {
     return services;
   }
@@ -141,9 +142,10 @@ public final class GuardedServices implements GrpcServices {
   }
 
   /*
-   * The address is for Ratis's connections alone; the one in the log stays as it is. Of each replica
-   * Ratis keeps the address that it was told first, which is that of this start's settings. One that
-   * has left the group and comes back elsewhere, under its old name, would never be reached.
+   * The address is for Ratis's connections alone; the address in the log stays as it is. For each
+   * replica Ratis keeps the first address that it was given, which comes from this start's
+   * settings. A replica that has left the group and comes back elsewhere, under its old name, would
+   * never be reached.
    */
   @Override
   public void addRaftPeers(Collection<RaftPeer> peers) {
@@ -172,7 +174,7 @@ public final class GuardedServices implements GrpcServices {
     }
   }
 
-  /** Connects to a replica at this address from now on, whatever the settings and the log name. */
+  /** Connects to a replica at this address from now on, regardless of the settings and the log. */
   public synchronized void follow(String replica, String address) {
     RaftPeerId id = RaftPeerId.valueOf(replica);
     if (!address.equals(reached.put(id, address))) {
@@ -186,7 +188,7 @@ public final class GuardedServices implements GrpcServices {
     return reached.getOrDefault(peer.getId(), peer.getAddress());
   }
 
-  /** A connection of its own to a replica. It is shut down if it dies without a word. */
+  /** A connection of its own to a replica. The connection is shut down if it dies silently. */
   public synchronized ManagedChannel dial(RaftPeer peer, int longestAnswer) {
     String address = address(peer);
     ManagedChannel channel = PeerLinks.dial(address, longestAnswer, dialling.to(address));
@@ -200,7 +202,9 @@ public final class GuardedServices implements GrpcServices {
     return dialled.keySet().stream().filter(channel -> peer.equals(dialled.get(channel))).toList();
   }
 
-  /** A connection that begins as Ratis's next one to a replica would, and takes no messages. */
+  /**
+   * A connection that begins as Ratis's next connection to a replica would, and takes no messages.
+   */
   public synchronized ManagedChannel dialForPing(RaftPeerId peer) {
     return PeerLinks.dial(Objects.requireNonNull(reached.get(peer)), 0, dialling.toAll());
   }

@@ -18,15 +18,16 @@ import org.jspecify.annotations.Nullable;
  * Every vote, candidacy and new term of one replica passes here. Thread-safe.
  *
  * <ol>
- *   <li><b>V1.</b> A term or vote is durable before a message tells of it.
+ *   <li><b>V1.</b> A term or vote is durable before a message reveals it.
  *   <li><b>V2.</b> While a promise to a leader lasts, the replica gives no vote and asks for none,
- *       unless that leader has stepped down or a later one is known. Lease reads rest on this. A
+ *       unless that leader has stepped down or a later leader is known. Lease reads rest on this. A
  *       start counts as a promise of the longest kind, because the promises before it are
  *       forgotten.
  *   <li><b>V3.</b> A replica that {@link VotingEligibility} allows to vote answers every candidate,
- *       whatever its own log says of the members. It stands as soon as its log makes it a voter.
+ *       regardless of the members in its own log. It stands for election as soon as its log makes
+ *       it a voter.
  *   <li><b>V4.</b> Any other replica stays a follower. Its election timer is held.
- *   <li><b>V5.</b> It promises nothing to a peer that has not answered its greeting.
+ *   <li><b>V5.</b> A replica promises nothing to a peer that has not answered its greeting.
  * </ol>
  */
 public final class VoteGate {
@@ -38,8 +39,8 @@ public final class VoteGate {
 
   /*
    * A leader has told this replica to stand in this term, without a pre-vote. The order may have
-   * been late, and the leader may hold a new lease by now. So only its answer in the new term ends
-   * the promises, those of this replica and those of the other voters.
+   * been late, and the leader may hold a new lease by now. So only the leader's answer in the new
+   * term ends the promises, those of this replica and those of the other voters.
    */
   private static final class HandOver {
     final String leader;
@@ -107,14 +108,14 @@ public final class VoteGate {
     return eligibility;
   }
 
-  /** The newest term that this replica may tell of. */
+  /** The newest term that this replica may reveal. */
   public long term() {
     return voter.durableTerm();
   }
 
   /**
-   * Promises a leader to support no other one, and returns for how many milliseconds. That is 0 for
-   * a leader that this replica does not follow. Does not block.
+   * Promises a leader to support no other leader, and returns for how many milliseconds. That is 0
+   * for a leader that this replica does not follow. Does not block.
    */
   public synchronized long promiseTo(String leader) {
     long millis = votesUnderWay > 0 ? 0 : voter.waitsMillisFor(leader);
@@ -143,7 +144,7 @@ public final class VoteGate {
     return true;
   }
 
-  /* A later leader was elected only after the lease of the earlier one had ended. */
+  /* A later leader was elected only after the lease of the earlier leader had ended. */
   private void noteLeaderOf(long term) {
     if (term > promisedTerm) {
       synchronized (this) {
@@ -194,7 +195,7 @@ public final class VoteGate {
     }
   }
 
-  /** Says no to a replica that is no member. The leader adds that it was removed. */
+  /** Refuses a vote to a replica that is no member. The leader adds that it was removed. */
   RequestVoteReplyProto refuse(RequestVoteRequestProto request) {
     return voter.refuse(request);
   }
@@ -280,7 +281,7 @@ public final class VoteGate {
 
   /** To be called before this replica sends a message as the leader. */
   void lead() throws IOException {
-    voter.syncTermAndVote(); // a lone voter has asked nobody
+    voter.syncTermAndVote(); // a lone voter has asked no peer
     noteLeaderOf(voter.durableTerm());
   }
 

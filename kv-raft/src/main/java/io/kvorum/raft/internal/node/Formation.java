@@ -30,12 +30,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The start of a node that has seeds and a number of replicas, and does not know its group. It asks
- * all seeds in rounds, and joins the first member that answers.
+ * The start of a node that has seeds and a number of replicas, and does not know its group. The
+ * node asks all seeds in rounds, and joins the first member that answers.
  *
  * <p>A round in which every seed says that its directory is empty gives the node a <em>view</em>:
  * the ids of the seeds. The node founds the cluster if its id is the lowest in its view, and every
- * other seed tells the same view. Nothing is stored before that, so a start may end at any time.
+ * other seed reports the same view. Nothing is stored before that, so a start may end at any time.
  * {@code docs/design/tla/Formation.tla} is a model of this.
  */
 final class Formation {
@@ -117,7 +117,7 @@ final class Formation {
     }
   }
 
-  /* Null if another round is needed. */
+  /* Runs one round; null if another round is needed. */
   private @Nullable Map<String, String> round(PeerLinks links, boolean hasListened) {
     Seeds seeds = Seeds.of(settings, names);
     Set<String> addresses = new LinkedHashSet<>(seeds.addresses());
@@ -228,7 +228,7 @@ final class Formation {
     if (known != null) {
       return new PeerAnswer.Refused(Refusal.NOT_LEADER, "it waits for its cluster: " + known);
     }
-    String why = "the replica is starting"; // for a group that asks how its member does
+    String why = "the replica is starting"; // for a group that asks for its member's status
     return new PeerAnswer.Condition(
         Map.of(
             PeerAnswer.Condition.BEHIND,

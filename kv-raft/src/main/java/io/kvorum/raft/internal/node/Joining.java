@@ -32,12 +32,12 @@ public final class Joining {
   private Joining() {}
 
   /**
-   * The settings with all members: those that the directory holds, or those that one of the given
-   * addresses tells, with this replica.
+   * The settings with all members: the members in the directory, or else the members that a node at
+   * one of the given addresses reports, plus this replica.
    *
-   * @throws UnavailableException if nobody answers within the request timeout, or a {@link
+   * @throws UnavailableException if no member answers within the request timeout, or a {@link
    *     Formation} does not end
-   * @throws InvalidArgumentException if the group is one of another cluster, or the directory is
+   * @throws InvalidArgumentException if the group belongs to another cluster, or the directory is
    *     that of another replica
    */
   public static NodeSettings withMembers(NodeSettings settings) {
@@ -45,7 +45,7 @@ public final class Joining {
     try {
       found = StoredMembers.read(DataDirectory.log(settings.dataDir(), settings));
     } catch (IOException e) {
-      found = Map.of(); // a damaged log is told of when it is opened
+      found = Map.of(); // a damaged log is reported when it is opened
     }
     if (!knowsItsGroup(settings, found.keySet())) {
       ReplicaIdentity.find(settings.dataDir()).ifPresent(identity -> identity.check(settings));
@@ -76,7 +76,7 @@ public final class Joining {
     Map<String, String> silent = new TreeMap<>();
     while (true) {
       Collection<String> addresses = addresses(settings);
-      // One that does not answer leaves time to ask the others, and all of them again.
+      // A node that does not answer leaves time to ask the others, and all of them again.
       long longest = settings.requestTimeout().toMillis() / (2L * addresses.size());
       for (String address : addresses) {
         long millis = Math.max(1, deadline.atMost(longest).remainingMillis());

@@ -31,7 +31,7 @@ public final class LoneStart {
   }
 
   /**
-   * The settings with which the replica starts: the given ones, or those that join a group.
+   * The settings with which the replica starts: the given settings, or settings that join a group.
    *
    * @throws UnavailableException if a group calls, and does not tell where it is or may not be
    *     joined
@@ -49,7 +49,8 @@ public final class LoneStart {
    * node-local store stays. Durable on return.
    *
    * @param isEmpty whether the founder has acknowledged no write
-   * @throws io.kvorum.api.StoreFailedException if it has; its data stay, and it starts no more
+   * @throws io.kvorum.api.StoreFailedException if the founder has acknowledged a write; its data
+   *     stay, and it starts no more
    */
   public static void giveUp(NodeSettings settings, GroupCalls.Call call, boolean isEmpty) {
     try (DataDirectory directory = DataDirectory.open(settings)) {

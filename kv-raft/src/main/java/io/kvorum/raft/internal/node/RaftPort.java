@@ -51,7 +51,7 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port of a node: the Raft server behind it, who may speak to it, and the connections to the
+ * The port of a node: the Raft server behind it, its access control, and the connections to the
  * other nodes. All groups of the node share it. Thread-safe.
  */
 public final class RaftPort {
@@ -70,7 +70,7 @@ public final class RaftPort {
   private final NodeChecks checks = new NodeChecks();
   private final ClientId client = ClientId.randomId();
 
-  /* The groups by their ids, and what tells their messages apart. */
+  /* The groups by their ids, and the parts that route their messages. */
   private record Hosted(
       UUID first,
       Map<UUID, HostedGroup> groups,
@@ -250,12 +250,12 @@ public final class RaftPort {
     return checks;
   }
 
-  /** The place of the first group. */
+  /** The handle of the first group. */
   public GroupSeat first() {
     return first;
   }
 
-  /** Takes another group in. {@code opened} ends it when a later step of its start fails. */
+  /** Adds another group. {@code opened} ends it when a later step of its start fails. */
   public GroupSeat add(Host host, HostedGroup group, Opened opened) throws IOException {
     RaftGroup raftGroup = host.settings().raftGroup();
     RaftGroupId id = raftGroup.getGroupId();
@@ -316,12 +316,12 @@ public final class RaftPort {
     raft.close();
   }
 
-  /** Listens to what the members of a group send for it. */
+  /** Listens to the messages that the members of a group send for that group. */
   public void connect(UUID group, Handshake handshake, Identities identities) {
     guard.connect(RaftGroupId.valueOf(group), handshake, identities);
   }
 
-  /** Connects to a replica at this address from now on, whatever the settings and the log name. */
+  /** Connects to a replica at this address from now on, regardless of the settings and the log. */
   public void follow(String replica, String address) {
     ((GuardedServices) raft.getServerRpc()).follow(replica, address);
   }

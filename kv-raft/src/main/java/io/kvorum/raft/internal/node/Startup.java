@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings that matter only while a node starts.
  *
- * @param bind the replica with the address that it listens on; null: the announced one
+ * @param bind the replica with the address that it listens on; null: the announced address
  * @param timeout how long a node with seeds and replicas waits for its cluster
  * @param hostId the first label of the host name, for a node with seeds that was given no id, see
  *     {@link DefaultId}; otherwise null

@@ -31,57 +31,58 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands a follower what its leader sends one after the other. What comes by one stream comes that
- * way by itself; but a leader whose stream broke opens another and sends again what was not
- * answered, while the follower may still work on what came by the first. Of that Ratis 3.3.0 makes
- * three faults, two of them unless it composes appends, which costs each a change of threads:
+ * Hands a follower the messages of its leader one at a time. The messages of one stream come that
+ * way by themselves; but a leader whose stream broke opens another and resends the unanswered
+ * messages, while the follower may still work on those of the first stream. In Ratis 3.3.0 this
+ * causes three faults, two of them unless it composes appends, which costs each append a change of
+ * threads:
  *
  * <ul>
  *   <li>Two appends at once: the second fails, and the follower goes on believing that it is being
  *       appended to, so it never stands for election again.
  *   <li>An entry that is in the log already counts as appended, though its fsync may be under way.
- *       The leader takes the answer for an fsynced copy, and may commit on it what a power loss
+ *       The leader takes the answer for an fsynced copy, and may commit entries that a power loss
  *       then takes back.
  *   <li>A checkpoint that is installed drops the appends that are under way, which never end then,
- *       with the same effect as the first.
+ *       with the same effect as the first fault.
  * </ul>
  *
  * <p>So an append that repeats entries, and a part of a checkpoint, wait until nothing is under way
- * and what is repeated is fsynced. Heartbeats pass.
+ * and the repeated entries are fsynced. Heartbeats pass.
  *
- * <p>A fourth fault comes with a checkpoint of what the log holds already, and more behind it, as
- * when a member comes back that had left the group. Ratis would install it, set the log's writer
- * back to its end, and go on holding what is behind that: what the leader then sends of it is never
- * written, and never counts as fsynced. But a checkpoint is of committed entries, and a log that
- * holds its last one holds all of them; so they are committed here, and Ratis answers that the
- * checkpoint is installed.
+ * <p>A fourth fault comes with a checkpoint whose entries the log holds already, followed by more
+ * entries, as when a former member comes back. Ratis would install the checkpoint, set the log's
+ * writer back to the checkpoint's end, and keep the later entries: when the leader resends these,
+ * they are never written, and never count as fsynced. But a checkpoint is of committed entries, and
+ * a log that holds its last entry holds all of them; so they are committed here, and Ratis answers
+ * that the checkpoint is installed.
  *
  * <p>Ratis also takes the members from a part that it refuses. So a late part of a deposed leader
- * reaches it without them.
+ * reaches Ratis without the members.
  *
- * <p>Each group has a turn of its own, so that one whose disk is slow holds up no other. What is
- * for a group that is not here goes to Ratis, which refuses it.
+ * <p>Each group has a turn of its own, so that a group with a slow disk holds up no other. A
+ * message for a group that is not here goes to Ratis, which refuses it.
  *
  * <p>Thread-safe.
  */
 public final class AppendsInTurn implements GrpcServices.Customizer, ServerInterceptor {
 
-  /** What there is to know of the log that is appended to. */
+  /** The state of the log that is appended to. */
   public interface Log {
 
     /** The term of its replica. */
     long term();
 
-    /** Index of the last entry it holds, fsynced or not. */
+    /** Index of the last entry that the log holds, fsynced or not. */
     long lastIndex();
 
     /** Index of the last entry that was fsynced, of those before the last cut or of those after. */
     long fsyncedIndex();
 
-    /** Whether it holds this entry. */
+    /** Whether the log holds this entry. */
     boolean holds(TermIndex entry);
 
-    /** Takes the entries up to one that it holds, fsynced, for committed. */
+    /** Marks the entries up to this index as committed. The log holds them, fsynced. */
     void commit(long index);
 
     /** How many appends have been begun for a leader and have not ended, a cut included. */
@@ -97,10 +98,10 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
   public interface Parts {
 
     /**
-     * One is handed over next. What this throws ends the stream.
+     * Called before a part is handed to Ratis. An exception ends the stream.
      *
      * @param copy the id of the leader's attempt to send the checkpoint
-     * @param last whether the checkpoint is installed with it
+     * @param last whether the checkpoint is installed with this part
      */
     void beforePart(String copy, long bytes, boolean last);
   }
@@ -119,7 +120,7 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
     this.maxWaitMillis = maxWaitMillis;
   }
 
-  /** Takes a group in; what comes for it waits until its log is connected. */
+  /** Adds a group; its messages wait until its log is connected. */
   public void add(RaftGroupId group, Parts parts) {
     turns.put(group.toByteString(), new Turn(parts));
   }
@@ -134,7 +135,7 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
     turns.remove(group.toByteString());
   }
 
-  /* What is appended to one group. */
+  /* The appends to one group. */
   private static final class Turn {
 
     final ReentrantLock lock = new ReentrantLock(true);
@@ -179,7 +180,7 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
         }
         turn.lock.lock();
         try {
-          // One that is dropped is the last of its stream: the next is asked for behind this call.
+          // A dropped message is the last of its stream: the next is asked for behind this call.
           if (mayGoOn(message, call, turn)) {
             if (message instanceof InstallSnapshotRequestProto part) {
               commitWhatIsHeld(part, turn.log);
@@ -210,7 +211,7 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
     return request == null ? null : turns.get(request.getRaftGroupId().getId());
   }
 
-  /* Under the turn's lock: no entry of a later leader comes between this look and Ratis's work. */
+  /* Under the turn's lock: no entry of a later leader comes between this check and Ratis's work. */
   @SuppressWarnings("unchecked") // a part stays a part
   private static <Q> Q withoutOldMembers(Q message, @Nullable Log current) {
     return message instanceof InstallSnapshotRequestProto part
@@ -251,7 +252,8 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
       if (TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begin) >= maxWaitMillis) {
         LOG.warn(
             "appends under way have not ended in {} ms; the leader is to try again", maxWaitMillis);
-        // Of an error the leader would not learn which request it was, and go on behind it.
+        // An error would not tell the leader which request failed, and the leader would go on after
+        // that request.
         call.close(Status.OK, new Metadata());
         return false;
       }
@@ -280,8 +282,8 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
   }
 
   /*
-   * Whether anything is, or the fsync of an entry that it holds. Neither alone is enough: Ratis
-   * counts no appends of a member that does not know yet that it is one.
+   * Whether an append is under way, or the fsync of an entry that the log holds. Neither alone is
+   * enough: Ratis counts no appends of a member that does not know yet that it is a member.
    */
   private static boolean isUnderWay(long held, Log log) {
     return log.appendsUnderWay() > 0 || log.fsyncedIndex() < held;

@@ -7,8 +7,9 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
- * Wakes one thread, also if it begins to wait only after the signal. Ratis's own forgets such a
- * signal, so an appender that has just found nothing to send would sleep until its next heartbeat.
+ * Wakes one thread, also if it begins to wait only after the signal. Ratis's own class forgets such
+ * a signal, so an appender that has just found nothing to send would sleep until its next
+ * heartbeat.
  */
 final class KeptSignal extends AwaitForSignal {
 

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replaces the connections of Raft that a {@link Keepalive} finds dead. Ratis keeps a connection
- * until the operating system ends it. All groups of a node share them, whichever replica leads.
+ * until the operating system ends it. All groups of a node share the connections, whichever replica
+ * leads.
  *
  * <p>One thread at a time.
  */
@@ -32,7 +33,7 @@ public final class RaftConnections {
   private final Followers followers;
   private final Map<Line, Keepalive> lines = new HashMap<>();
 
-  /* One of the channels to a peer, and those that take its place. */
+  /* One of the channels to a peer, and the channels that replace it. */
   private record Line(String peer, int number) {}
 
   /**

@@ -77,7 +77,10 @@ final class RangeTasks {
     ResultProto unused = leaders.run(group, TaskProto.newBuilder().setTidy(true));
   }
 
-  /** What a group has of ranges that it does not hold, and will not hold unless they come back. */
+  /**
+   * A group's leftover keys: the ranges that it does not hold, and will not hold unless they come
+   * back.
+   */
   static List<KeyRange> leftovers(RouteTable table, Shard shard) {
     return shard.held().now().stream()
         .flatMap(held -> held.parts().stream())
