@@ -10,7 +10,7 @@ import java.util.HexFormat;
  * <pre>{@code
  * try {
  *   return ages.get("ann");
- * } catch (CodecException e) { // no number: written by somebody else
+ * } catch (CodecException e) { // no number: written by other code
  *   kv.delete(e.key());
  *   return null;
  * }

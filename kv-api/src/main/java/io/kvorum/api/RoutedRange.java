@@ -9,7 +9,7 @@ import java.util.Optional;
  * <pre>{@code
  * for (RoutedRange range : node.groups().ranges()) {
  *   if (range.keys().contains(key)) {
- *     return range.group() + ", led by " + range.leader().orElse("nobody");
+ *     return range.group() + ", led by " + range.leader().orElse("no node");
  *   }
  * }
  * }</pre>

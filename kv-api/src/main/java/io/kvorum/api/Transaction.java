@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *     kv.transact(
  *         tx -> {
  *           if (tx.get(name) != null) {
- *             return false; // somebody has it; what writes nothing costs no log entry
+ *             return false; // the name is taken; this costs no log entry
  *           }
  *           tx.put(name, id);
  *           tx.put(count, next(tx.get(count)));

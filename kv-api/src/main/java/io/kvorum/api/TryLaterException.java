@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *   return "again, here or at another replica";
  * } catch (OverloadedException e) { // too much is in flight on this node
  *   return "wait " + e.retryAfter();
- * } catch (DiskFullException e) { // somebody must free space
+ * } catch (DiskFullException e) { // an operator must free space
  *   return "wait longer than " + e.retryAfter();
  * } catch (UpgradeIncompleteException e) { // a new feature, and old replicas in the group
  *   return "upgrade " + e.members();

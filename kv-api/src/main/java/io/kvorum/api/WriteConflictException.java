@@ -12,8 +12,8 @@ import java.util.HexFormat;
  * Mutation write = Mutation.put(key, longer(read));
  * try {
  *   store.applyMutations(List.of(write), List.of(key), startTs, store.lastCommitTs() + 1);
- *   return true; // and nobody has changed it since it was read
- * } catch (WriteConflictException e) { // somebody has changed e.key(): read again
+ *   return true; // and the key is unchanged since it was read
+ * } catch (WriteConflictException e) { // another write has changed e.key(): read again
  *   return false;
  * }
  * }</pre>

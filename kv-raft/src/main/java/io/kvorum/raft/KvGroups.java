@@ -232,7 +232,7 @@ public final class KvGroups {
     }
   }
 
-  /* With the members of now; once the replica is one, this asks nobody. */
+  /* With the current members; once the replica is a member, this sends no request. */
   private NodeSettings joining(GroupFolder folder) {
     List<String> nodes =
         first.membership().all().entrySet().stream()
@@ -312,7 +312,7 @@ public final class KvGroups {
     }
   }
 
-  /* Whoever starts it may name the members of its beginning, or those of now. */
+  /* The caller may name the group's first members, or its current ones. */
   private static void checkMembers(KvGroup group, GroupFolder folder, Set<String> given) {
     Set<String> now = group.replica().membership().addresses().keySet();
     try {

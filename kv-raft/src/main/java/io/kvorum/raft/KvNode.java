@@ -429,7 +429,7 @@ public final class KvNode implements AutoCloseable {
    * in every group of the node (the log, the bytes of large values, the right to vote), and its
    * disk is fit. A replica that is low on space stays ready for reads unless a majority of the
    * group is fit; see {@link #isDiskLow}. For the readiness probe of your service, and to wait for
-   * between the exchanges of two disks or hosts. The answer comes from memory; nobody is asked.
+   * between the exchanges of two disks or hosts. The answer comes from memory, without a request.
    */
   public HealthAnswer ready() {
     return first.ready();

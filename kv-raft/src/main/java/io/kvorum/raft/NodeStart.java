@@ -53,7 +53,7 @@ final class NodeStart {
     if (settings.self().port() != 0) {
       return new NodeStart(settings).run(node);
     }
-    // Between choosing a free port and listening on it somebody else may take it.
+    // Between choosing a free port and listening on it another process may take it.
     for (int attempt = 1; ; attempt++) {
       try {
         return new NodeStart(settings.withPort(ListenAddress.probe(settings.self()))).run(node);

@@ -40,8 +40,8 @@ import org.springframework.util.unit.DataSize;
  *     way is kvorum.seeds with kvorum.replicas=3 instead.
  * @param cluster Name of the cluster. Replicas of different clusters do not talk to each other.
  * @param tls Certificates of the replicas. With them, replicas encrypt and prove who they are.
- * @param insecureTransport Whether to talk to other hosts without TLS. Only for a network that
- *     nobody else can reach.
+ * @param insecureTransport Whether to talk to other hosts without TLS. Only for a network that no
+ *     stranger can reach.
  * @param requestTimeout Timeout of calls without one of their own; 10 s by default.
  * @param retention How long a replaced value can still be read; 10 min by default.
  * @param memoryBudget Memory that the replica may use outside of your own objects; an eighth of the

@@ -74,7 +74,7 @@ class GroupExamplesTest {
     // javadoc: RoutedRange
     for (RoutedRange range : node.groups().ranges()) {
       if (range.keys().contains(key)) {
-        return range.group() + ", led by " + range.leader().orElse("nobody");
+        return range.group() + ", led by " + range.leader().orElse("no node");
       }
     }
     // javadoc ends

@@ -102,7 +102,7 @@ class LocksGuideTest {
     // javadoc: Lease
     Lease process = Lease.open(kv, Duration.ofSeconds(10)); // one for the life of the process
     try (HeldLock lock = process.lock("accounts/7", Duration.ofSeconds(5))) {
-      kv.guardedBy(lock).put(key, value); // never after somebody else has got the lock
+      kv.guardedBy(lock).put(key, value); // never after another holder has got the lock
     }
     process.close();
     // javadoc ends

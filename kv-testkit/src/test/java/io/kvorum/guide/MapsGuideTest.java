@@ -222,7 +222,7 @@ class MapsGuideTest {
     // javadoc: CodecException
     try {
       return ages.get("ann");
-    } catch (CodecException e) { // no number: written by somebody else
+    } catch (CodecException e) { // no number: written by other code
       kv.delete(e.key());
       return null;
     }

@@ -81,7 +81,7 @@ class StoreExamplesTest {
     }
     // javadoc ends
     // javadoc: StoreCheck
-    StoreCheck.Report report = StoreCheck.check(dir); // nobody has it open
+    StoreCheck.Report report = StoreCheck.check(dir); // the store must be closed
     if (!report.isSound()) {
       throw new IllegalStateException(dir + " is broken: " + report.problems());
     }
@@ -121,8 +121,8 @@ class StoreExamplesTest {
     Mutation write = Mutation.put(key, longer(read));
     try {
       store.applyMutations(List.of(write), List.of(key), startTs, store.lastCommitTs() + 1);
-      return true; // and nobody has changed it since it was read
-    } catch (WriteConflictException e) { // somebody has changed e.key(): read again
+      return true; // and the key is unchanged since it was read
+    } catch (WriteConflictException e) { // another write has changed e.key(): read again
       return false;
     }
     // javadoc ends

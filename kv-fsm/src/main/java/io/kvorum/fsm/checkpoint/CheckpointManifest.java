@@ -57,8 +57,8 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
 
   /**
    * Describes the files below {@code dir}, which has no manifest yet. A table file that the earlier
-   * checkpoint holds too, as a link to the same file, is not read again: nobody changes one once it
-   * is written, and who verifies this checkpoint reads it.
+   * checkpoint holds too, as a link to the same file, is not read again: a table file never changes
+   * once it is written, and a verification of this checkpoint reads it.
    *
    * @param earlier null: read every file
    */

@@ -182,7 +182,7 @@ public final class Checkpointer {
               LOG.info("no checkpoint was taken, it will be tried again: {}", e.getMessage());
               growth.postpone();
             } catch (RuntimeException | Error e) {
-              StoreFailedException unused = fail(e); // nobody else would hear of it here
+              StoreFailedException unused = fail(e); // no caller would hear of the failure here
             } finally {
               due = false;
             }

@@ -13,7 +13,7 @@ import java.util.List;
  * Verifies a store that is not open.
  *
  * <pre>{@code
- * StoreCheck.Report report = StoreCheck.check(dir); // nobody has it open
+ * StoreCheck.Report report = StoreCheck.check(dir); // the store must be closed
  * if (!report.isSound()) {
  *   throw new IllegalStateException(dir + " is broken: " + report.problems());
  * }

@@ -72,7 +72,7 @@
  *       of commit timestamp and expiry. A 'g' record may also name a key that has nothing to
  *       collect. Versions that the watermark has passed and a collector has finished with need
  *       none.
- *   <li>F4. A 'd' record stands exactly while its tombstones are still being written. Whoever reads
+ *   <li>F4. A 'd' record stands exactly while its tombstones are still being written. A reader
  *       meanwhile applies it on top. All that stand at one time have different ordinals, and are
  *       applied in the order of these. No version that was written after it, of a key that it
  *       covers, is at or below its timestamp, except tombstones. Nothing was collected at a

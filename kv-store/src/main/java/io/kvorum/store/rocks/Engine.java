@@ -59,7 +59,7 @@ final class Engine implements AutoCloseable {
   private volatile boolean closed;
   private boolean unlogged; // nowal: raft writes that only the memtable has
 
-  /** The position at the last sync of the write-ahead log; written by whoever syncs. */
+  /** The position at the last sync of the write-ahead log; written by the syncing thread. */
   private volatile LogPosition synced;
 
   private Engine(Database db, FailStop failStop, SyncMode mode, Path dir, StoreOptions options) {
@@ -404,7 +404,7 @@ final class Engine implements AutoCloseable {
     }
   }
 
-  /** Deletes records that nobody needs, {@code from <= key < to}, without waiting for the disk. */
+  /** Deletes obsolete records, {@code from <= key < to}, without waiting for the disk. */
   void deleteRepeatable(byte[] from, byte[] to) {
     BatchRecords records = new BatchRecords();
     records.deleteRange(from, to);

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 
 /**
- * A group of writes while it is built: reads see it, nobody else does. Used by the thread that
- * holds the write mutex.
+ * A batch of writes while it is built: only its own reads see it. Used by the thread that holds the
+ * write mutex.
  */
 final class PendingBatch {
 

@@ -21,7 +21,7 @@ import org.rocksdb.Snapshot;
  * the record, and the walk begins again; writing a tombstone again finds the key dead and does nothing.
  *
  * Other writes come between the steps. A batch applies all standing deletes, in their order, to each
- * key that it loads. So a key has always had the first few of them, whoever came to it first, and the
+ * key that it loads. So a key has always had the first few of them, whichever thread came to it first, and the
  * deletes may end in any order.
  *
  * A reader takes the list of standing deletes before and after its read. If it is the same one, it is

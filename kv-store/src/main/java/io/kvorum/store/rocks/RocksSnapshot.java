@@ -29,7 +29,7 @@ final class RocksSnapshot implements MvccSnapshot, Leases.Pinned {
   private final View view;
   private final SnapshotHeader header;
 
-  /** Held, inside a lease, by whoever moves or closes an iterator. */
+  /** Held, inside a lease, by the thread that moves or closes an iterator. */
   private final ReentrantLock iterating = new ReentrantLock();
 
   /** Those of streams under way. Guarded by {@link #iterating}. */

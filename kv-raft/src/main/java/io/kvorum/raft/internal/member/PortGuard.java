@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
  * Decides which calls reach the Raft server behind a replica's port: those of the services that
  * replicas use among each other, from members of the group, as far as the {@link VoteGate} allows.
  * That gate answers requests for votes itself. Ratis adds its services for clients and
- * administrators to the same port; anybody who reaches it could delete a replica with them.
+ * administrators to the same port; any process that reaches the port could delete a replica with
+ * them.
  */
 public final class PortGuard implements ServerInterceptor {
 

@@ -100,8 +100,7 @@ public final class ReplicaIdentity implements Memory {
   }
 
   /**
-   * Writes whose data it is into a directory that holds nobody's yet, or compares it, and counts
-   * this start.
+   * Writes the identity into a directory that has none yet, or compares it, and counts this start.
    *
    * @throws InvalidArgumentException if the directory is another one's; nothing was changed
    * @throws StoreCorruptException if the directory has been in use and does not say whose it is, or

@@ -304,7 +304,7 @@ public final class Appenders implements RpcType {
           && isReached();
     }
 
-    /* Whoever calls has made its change before, so nothing is missed. Each answer calls it. */
+    /* The caller has made its change before, so nothing is missed. Each answer calls it. */
     @Override
     public void notifyLogAppender() {
       window.matched(matchIndex(), Ticker.SYSTEM.nanos());
@@ -476,7 +476,7 @@ public final class Appenders implements RpcType {
       return window.isFull() || getFollower().getNextIndex() <= matchIndex();
     }
 
-    /* Nobody has answered a new leader yet. */
+    /* For a new leader, no follower has answered yet. */
     private boolean isSilent(long electionTimeouts) {
       long silentMs = getFollower().getLastRpcResponseTime().elapsedTimeMs();
       return silentMs >= electionTimeouts * getServer().properties().maxRpcTimeoutMs();

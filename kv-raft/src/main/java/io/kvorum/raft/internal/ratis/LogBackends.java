@@ -117,7 +117,7 @@ final class LogBackends {
 
   private static final class JavaLogging implements RatisLogLevels.Backend {
 
-    /* The library forgets the level of a logger that nobody refers to. */
+    /* The library forgets the level of a logger that nothing refers to. */
     private final Set<java.util.logging.Logger> kept = ConcurrentHashMap.newKeySet();
 
     @Override

@@ -149,7 +149,7 @@ public final class Replica {
   }
 
   /**
-   * Opens the store and the log of a group. The replica answers nobody before {@link #start}.
+   * Opens the store and the log of a group. The replica answers no request before {@link #start}.
    *
    * @param shards finds the timestamps of clients that read the group as a part of the sharded
    *     store
@@ -666,7 +666,7 @@ public final class Replica {
   /**
    * Ends the sessions of its writes, hands leadership over, settles the waiting calls, stops the
    * Raft server, and only then closes what was opened. To be called once, after {@link
-   * Serving#close}, in a thread that nobody interrupts.
+   * Serving#close}, in a thread that is never interrupted.
    */
   public void close() {
     backups.close(); // while there is a log to read
