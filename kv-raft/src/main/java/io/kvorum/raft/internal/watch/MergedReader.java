@@ -33,7 +33,7 @@ final class MergedReader implements CommitReader {
       return next == null ? reader.position() : next.commitTs();
     }
 
-    /* Like {@link #knownTo}, but including the timestamps that the group has closed. */
+    /** Like {@link #knownTo}, but including the timestamps that the group has closed. */
     long closedTo() {
       return next == null ? share.quietTo().applyAsLong(reader.position()) : next.commitTs();
     }
