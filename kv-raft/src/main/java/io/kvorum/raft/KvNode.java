@@ -799,9 +799,9 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * Fills the data directory, which must be empty or missing, with the newest state in a backup.
-     * Call it once before the first {@link #start}, and name this replica alone, without {@link
-     * #group} of others: it becomes a new group of one. The other replicas then {@link #join} it,
-     * with empty directories. A running group is never changed.
+     * Call it once before the first {@link #start}, on one of the seeds, which becomes a new
+     * cluster of one node. Start it and then the other nodes, on empty directories, with {@link
+     * #seeds} and {@link #replicas} as usual. A running cluster is never changed.
      *
      * @param source the folder of {@link KvNode#backup(Path)}, one backup in it, or a file that
      *     holds what {@link KvNode#backup(OutputStream)} has written

@@ -246,6 +246,9 @@ public final class RecoverCommand implements Callable<Integer> {
     out.println(
         "With seeds(...) on all replicas in place of join(...), a lost disk can never found a second"
             + " group.");
+    out.println(
+        "With seeds(...) and replicas(...), only give all nodes the new cluster name. Start this"
+            + " node first, and have it among the seeds.");
     out.flush();
   }
 

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The directory of {@link KvNode#open} starts with seeds and three replicas, and without an id. */
 @Timeout(300)
@@ -107,6 +109,19 @@ class FirstTryGrowsTest {
         .hasMessageContainingAll(addresses.get(0), "Only one directory can grow");
     assertThat(folder.resolve("b/IDENTITY")).hasContent(untouched);
     first.close();
+
+    assertThatThrownBy(() -> start(instance("b", 1))) // while the cluster is silent
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContaining("an earlier start met another cluster");
+    assertThat(start(instance("a", 0)).kv().counter("visits").get()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @ValueSource(strings = {"n1", "another-id"})
+  void twoSuchDirectoriesThatStartAtOnceDoNotBothGrow(String secondId) {
+    firstTry("a");
+    KvNode.builder().dataDir(folder.resolve("b")).peer(secondId, addresses.get(1)).start().close();
 
     List<CompletableFuture<KvNode>> atOnce =
         List.of(begin(instance("a", 0)), begin(instance("b", 1)));

@@ -4,6 +4,9 @@ package io.kvorum.raft.internal.node;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,9 @@ import java.util.function.Predicate;
  * of one is tied to no host, so the seeds are asked whether the node would be a second cluster.
  */
 public final class DefaultId {
+
+  /** An empty file in a directory that has met another cluster at its seeds. */
+  private static final String OUTGROWN = "OUTGROWN";
 
   private DefaultId() {}
 
@@ -67,19 +73,47 @@ public final class DefaultId {
             .isPresent();
   }
 
-  /** Refuses the start if a seed runs in a cluster that does not have this node as its member. */
+  /**
+   * Refuses the start if a seed runs in a cluster that does not have this node as its member. The
+   * directory remembers that, or a later try would succeed while that cluster is silent.
+   */
   public static void checkBeforeStart(NodeSettings settings) {
     String id = settings.self().id();
-    refuse(settings, seed -> seed.self().equals(id) || !listsSelf(settings, seed));
+    Path note = settings.dataDir().resolve(OUTGROWN);
+    if (Files.exists(note)) {
+      throw new InvalidArgumentException(
+          settings.dataDir()
+              + " has run alone, and an earlier start met another cluster at the seeds. Move the"
+              + " directory away, and the node joins that cluster. If this directory is to be the"
+              + " cluster instead, set the id to "
+              + id);
+    }
+    try {
+      refuse(settings, seed -> seed.self().equals(id) || !listsSelf(settings, seed));
+    } catch (InvalidArgumentException refusal) {
+      // An answer at the node's own address comes from an earlier process on this directory.
+      if (Joining.running(settings, List.of(settings.self().address())).isEmpty()) {
+        try {
+          DurableFiles.replace(note, new byte[0]);
+        } catch (IOException e) {
+          refusal.addSuppressed(e);
+        }
+      }
+      throw refusal;
+    }
   }
 
   /**
-   * Refuses a node that listens already if another one runs under its id. Of two nodes that start
-   * at the same time and have both passed the first check, at least one fails this one.
+   * Refuses a node that listens already if another one runs under its id, or without it. Of two
+   * nodes that start at the same time and have both passed the first check, at least one fails this
+   * one.
    */
   public static void checkAfterStart(NodeSettings settings) {
     String id = settings.self().id();
-    refuse(settings, seed -> seed.self().equals(id) && !listsSelf(settings, seed));
+    refuse(
+        settings,
+        seed ->
+            seed.self().equals(id) ? !listsSelf(settings, seed) : !seed.members().containsKey(id));
   }
 
   private static boolean listsSelf(NodeSettings settings, PeerAnswer.Members seed) {
