@@ -136,7 +136,7 @@ public final class Joining {
   /** The answers of the replicas that run at these addresses, within the request timeout. */
   static Map<String, PeerAnswer.Members> running(
       NodeSettings settings, Collection<String> addresses) {
-    long millis = settings.requestTimeout().toMillis() / addresses.size();
+    long millis = settings.requestTimeout().toMillis() / Math.max(1, addresses.size());
     Map<String, PeerAnswer.Members> answers = new LinkedHashMap<>();
     for (String address : addresses) {
       try {
