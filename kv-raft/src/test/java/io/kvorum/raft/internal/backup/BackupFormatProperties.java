@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -121,13 +122,14 @@ class BackupFormatProperties {
     long whole = 3L << 30;
     try (RandomAccessFile file = new RandomAccessFile(Moments.file(folder).toFile(), "rw")) {
       file.seek(whole - 1); // a hole, which takes no space
-      file.writeBytes("\n" + "a line without an end ".repeat(500));
+      file.write(("\n" + "a line without an end ".repeat(500)).getBytes(UTF_8));
 
       Moments.add(folder, moment, new TreeSet<>());
 
       file.seek(whole);
-      assertThat(file.readLine()).isEqualTo(line);
-      assertThat(file.read()).isEqualTo(-1);
+      byte[] added = new byte[Math.toIntExact(file.length() - whole)];
+      file.readFully(added);
+      assertThat(new String(added, UTF_8)).isEqualTo(line + "\n");
     }
   }
 
