@@ -37,7 +37,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * history.add(new AppendHistory.Call("n1", 0, 10, reads, appends, Outcome.OK));
  * reads = Map.of("x", List.of("2"));
  * history.add(new AppendHistory.Call("n2", 11, 12, reads, Map.of(), Outcome.OK));
- * Optional<String> flaw = history.flaw(); // x holds 2, which no call has appended
+ * Optional<String> flaw = history.flaw(); // x holds 2, which nobody has appended
  * }</pre>
  */
 public final class AppendHistory {
@@ -159,7 +159,7 @@ public final class AppendHistory {
       for (String element : list) {
         Integer appender = appenders.get(name + "/" + element);
         if (appender == null || calls.get(appender).outcome() == Outcome.REFUSED) {
-          throw new FlawException(name + " holds " + element + ", which no call has appended");
+          throw new FlawException(name + " holds " + element + ", which nobody has appended");
         }
         edge(before, appender);
         before = appender;
