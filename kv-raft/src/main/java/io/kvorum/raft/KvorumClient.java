@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.rpc.HostNames;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tool.ClientSettings;
 import io.kvorum.raft.internal.tool.RemoteCluster;
@@ -144,6 +145,7 @@ public final class KvorumClient implements AutoCloseable {
     private int valueBytes = StoreOptions.DEFAULT_MAX_VALUE_BYTES;
     private int requests = NodeSettings.DEFAULT_WRITES_IN_FLIGHT;
     private long bytes = NodeSettings.DEFAULT_BYTES_IN_FLIGHT;
+    private Scheduler scheduler = Scheduler.SYSTEM;
 
     private Builder() {
       RatisLogLevels.recommend();
@@ -226,6 +228,12 @@ public final class KvorumClient implements AutoCloseable {
       return this;
     }
 
+    /** For a simulation: the source of the client's time, threads and randomness. */
+    Builder scheduler(Scheduler simulated) {
+      scheduler = simulated;
+      return this;
+    }
+
     /**
      * Starts the client, which connects in the background. Its threads do not keep the process
      * alive.
@@ -235,7 +243,8 @@ public final class KvorumClient implements AutoCloseable {
         throw new InvalidArgumentException("seeds are missing: name one or more nodes, host:port");
       }
       return new KvorumClient(
-          new ClientSettings(seeds, cluster, dialling, timeout, valueBytes, requests, bytes));
+          new ClientSettings(
+              seeds, cluster, dialling, timeout, valueBytes, requests, bytes, scheduler));
     }
   }
 }

@@ -22,8 +22,7 @@ import io.kvorum.raft.internal.node.RestoredDirectory;
 import io.kvorum.raft.internal.node.Startup;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.tls.Tls;
 import io.kvorum.raft.internal.tls.Transport;
@@ -90,7 +89,8 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private Duration retention = Duration.ofMinutes(10);
   private Duration sessionTimeToLive = Duration.ofHours(1);
   private Duration uploadTimeToLive = Duration.ofMinutes(10);
-  private LongSupplier epochMillis = Ticker.SYSTEM::epochMillis;
+  private Scheduler scheduler = Scheduler.SYSTEM;
+  private @Nullable LongSupplier epochMillis;
   private SkippedTime skipped = new SkippedTime();
   private UnaryOperator<LeaderRoute> route = UnaryOperator.identity();
   private boolean insecureTransport;
@@ -337,6 +337,12 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
     return this;
   }
 
+  /** For a simulation: the source of the node's time, threads and randomness. */
+  NodeBuilder scheduler(Scheduler simulated) {
+    scheduler = simulated;
+    return this;
+  }
+
   /** For tests: the clock of this replica's host. */
   NodeBuilder clock(LongSupplier millisSince1970) {
     epochMillis = millisSince1970;
@@ -403,7 +409,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
               + " another one, or clear the flag with Thread.interrupted()",
           null);
     }
-    return Threads.call("kvorum-" + id + "-start", () -> NodeStart.start(settings, KvNode::new));
+    return scheduler.call("kvorum-" + id + "-start", () -> NodeStart.start(settings, KvNode::new));
   }
 
   /** Checks what only the whole description tells. */
@@ -481,8 +487,9 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
         freeBytes != null ? freeBytes : dir.toAbsolutePath().normalize().toFile()::getUsableSpace,
         sessionTimeToLive,
         uploadTimeToLive,
-        epochMillis,
+        epochMillis != null ? epochMillis : scheduler::epochMillis,
         skipped,
+        scheduler,
         route,
         seeds.isEmpty() ? join : seeds,
         bootstrap(self, members.size()),

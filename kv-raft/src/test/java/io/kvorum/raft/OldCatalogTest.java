@@ -47,7 +47,7 @@ class OldCatalogTest {
   @Test
   void whatTheNewGroupHasDecidedIsRead(@TempDir Path dir, @TempDir Path other) {
     try (KvNode node = KvNode.open(dir);
-        Scheduler scheduler = new Scheduler("late")) {
+        Scheduler scheduler = Scheduler.SYSTEM.open("late")) {
       Replica participant = add(node, "a");
       Replica coordinator = add(node, "d");
       node.groups().route(Routes.all("a"));
@@ -68,7 +68,7 @@ class OldCatalogTest {
   @Test
   void theOutcomeOfAWriteInTheNewGroupIsTold(@TempDir Path dir, @TempDir Path other) {
     try (KvNode node = KvNode.open(dir);
-        Scheduler scheduler = new Scheduler("late")) {
+        Scheduler scheduler = Scheduler.SYSTEM.open("late")) {
       var unused = add(node, "a");
       node.groups().route(Routes.all("a"));
       Sharding late = lateNode(node, other, scheduler);
@@ -96,7 +96,7 @@ class OldCatalogTest {
 
   @Test
   void aStartedNodeHearsOfANewCatalogWithoutLooking(@TempDir Path dir, @TempDir Path other) {
-    Scheduler stopped = new Scheduler("late");
+    Scheduler stopped = Scheduler.SYSTEM.open("late");
     stopped.close();
     try (KvNode node = KvNode.open(dir)) {
       var unused = add(node, "a");

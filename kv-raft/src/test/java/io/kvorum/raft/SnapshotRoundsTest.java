@@ -57,7 +57,7 @@ class SnapshotRoundsTest {
   private static final byte[] NEW = bytes("new");
   private static final KeyRange A_TO_B = KeyRange.of(A, bytes("b2"));
 
-  private final Scheduler scheduler = new Scheduler("reader");
+  private final Scheduler scheduler = Scheduler.SYSTEM.open("reader");
   private final ExecutorService line = Executors.newSingleThreadExecutor();
   private final Map<String, GroupClient> asked = new ConcurrentHashMap<>();
   private final AtomicInteger questions = new AtomicInteger();

@@ -8,7 +8,6 @@ import io.kvorum.raft.internal.blob.NodeBlobs;
 import io.kvorum.raft.internal.disk.Scrubber;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.db.BlockCache;
@@ -62,7 +61,7 @@ public record Host(
                     // The direct family always fsyncs, and no other family writes to this store.
                     .withFsmSyncMode(SyncMode.SYNC)
                     .withMemoryBudget(memory.local())));
-    Scheduler scheduler = opened.add(new Scheduler(id));
+    Scheduler scheduler = opened.add(settings.scheduler().open(id));
     DiskReserve reserve = new DiskReserve(id, settings.diskReserveBytes(), settings.freeBytes());
     long halfInFlight = settings.maxBytes() / 2 / BlobStore.BLOB_BYTES;
     int atOnce = (int) Math.max(2, Math.min(halfInFlight, MOST_BLOBS));
@@ -80,7 +79,7 @@ public record Host(
                 () -> GroupFolder.withStore(directory, settings.cluster()),
                 FETCH_EVERY,
                 deleteAfter));
-    ExecutorService answerers = Threads.pool("kvorum-" + id + "-asked", ANSWERERS);
+    ExecutorService answerers = scheduler.pool("kvorum-" + id + "-asked", ANSWERERS);
     AutoCloseable unused = opened.add(answerers::shutdownNow);
     return new Host(
         settings,

@@ -8,6 +8,7 @@ import io.kvorum.fsm.checkpoint.LogTail;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.client.WriteLimits;
 import io.kvorum.raft.internal.log.BoundedTail;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.raft.observe.NodeListener;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param uploadTimeToLive how long a value that is written in parts lives without progress
  * @param epochMillis this host's clock
  * @param skipped by how much a test has moved the clock
+ * @param scheduler serves the start; the node opens its own scheduler from this one
  * @param join addresses of members of a running group that takes this replica in; empty when it is
  *     one from the start
  * @param listener of the user; null: none
@@ -67,6 +69,7 @@ public record NodeSettings(
     Duration uploadTimeToLive,
     LongSupplier epochMillis,
     SkippedTime skipped,
+    Scheduler scheduler,
     UnaryOperator<LeaderRoute> route,
     List<String> join,
     Bootstrap bootstrap,
@@ -233,6 +236,7 @@ public record NodeSettings(
         uploadTimeToLive,
         epochMillis,
         skipped,
+        scheduler,
         route,
         toJoin,
         Bootstrap.NAMED,
@@ -271,6 +275,7 @@ public record NodeSettings(
         uploadTimeToLive,
         epochMillis,
         skipped,
+        scheduler,
         route,
         toJoin,
         how,

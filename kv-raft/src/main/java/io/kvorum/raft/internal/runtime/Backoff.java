@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.runtime;
 
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
 
 /**
  * Exponential backoff with jitter: the bound doubles with each retry, and a delay is drawn from its
@@ -26,8 +27,12 @@ public final class Backoff {
 
   /** The delay before the next attempt, after the given number of retries. */
   public long nanos(int retries) {
+    return nanos(retries, ThreadLocalRandom.current());
+  }
+
+  long nanos(int retries, RandomGenerator random) {
     boolean overflows = retries >= Long.numberOfLeadingZeros(firstNanos) - 1;
     long bound = overflows ? longestNanos : Math.min(firstNanos << retries, longestNanos);
-    return ThreadLocalRandom.current().nextLong(bound / 2, bound);
+    return random.nextLong(bound / 2, bound);
   }
 }

@@ -45,7 +45,7 @@ public final class CallThreads implements UserCode {
   public CallThreads(String node, Scheduler scheduler) {
     this.node = node;
     this.scheduler = scheduler;
-    this.readers = Threads.pool("kvorum-" + node + "-read", READERS);
+    this.readers = scheduler.pool("kvorum-" + node + "-read", READERS);
     this.users = new UserThreads("kvorum-" + node + "-callback", FEW, MOST, scheduler);
   }
 
@@ -106,7 +106,7 @@ public final class CallThreads implements UserCode {
     try {
       users.execute(task);
     } catch (RejectedExecutionException e) {
-      Threads.start("kvorum-closed-callback", task);
+      scheduler.start("kvorum-closed-callback", task);
     }
   }
 

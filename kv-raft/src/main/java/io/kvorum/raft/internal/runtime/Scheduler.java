@@ -1,20 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
-import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the timeouts, retries and periodic work of a node. A task must not block. A task that throws
- * is logged. After {@link #close()} nothing runs any more, so the owner first settles the calls
- * that are under way.
+ * The only source of time, timers, threads and randomness for a node or client, so that a
+ * simulation can replace them all. Thread-safe.
+ *
+ * <p>A timer's task must not block. A task that throws is logged. After {@link #close()} no such
+ * task runs any more, so the owner first settles the calls that are under way. The clock, its
+ * timeouts, new threads and random numbers still work then.
  */
-public final class Scheduler implements AutoCloseable {
+public final class Scheduler implements Ticker, AutoCloseable {
 
   /** Runs tasks after a delay. */
   public interface Delays {
@@ -27,61 +34,164 @@ public final class Scheduler implements AutoCloseable {
     Future<?> schedule(Runnable task, long nanos);
   }
 
+  /**
+   * The clock, threads and randomness of this host, for the entry points. It is never closed: a
+   * node or client runs its tasks on the result of {@link #open}.
+   */
+  public static final Scheduler SYSTEM =
+      new Scheduler(
+          "kvorum",
+          Ticker.SYSTEM,
+          Timeouts::schedule,
+          () -> ThreadLocalRandom.current().nextLong(),
+          UUID::randomUUID,
+          TaskFailures.ALL,
+          () -> {});
+
   private static final int THREADS = 2;
 
   private final String node;
   private final Ticker ticker;
   private final Delays delays;
+  private final RandomGenerator random;
+  private final Supplier<UUID> uuids;
   private final TaskFailures failures;
   private final Runnable end;
   private volatile boolean closed;
   private volatile boolean stopping;
 
-  /** On the clock of the host, with threads that are named after the node. */
-  public Scheduler(String node) {
+  /** On the clock and the randomness of a test or a simulation. */
+  public Scheduler(String node, Ticker ticker, Delays delays, RandomGenerator random) {
     this(
         node,
-        new ScheduledThreadPoolExecutor(
-            THREADS, task -> Threads.create("kvorum-" + node + "-timer", task)));
-  }
-
-  private Scheduler(String node, ScheduledThreadPoolExecutor threads) {
-    this(
-        node,
-        Ticker.SYSTEM,
-        (task, nanos) -> threads.schedule(task, nanos, TimeUnit.NANOSECONDS),
-        new TaskFailures(Ticker.SYSTEM),
-        threads::shutdownNow);
-    threads.setRemoveOnCancelPolicy(true);
-  }
-
-  /** On another clock, such as the manual one of a test. */
-  public Scheduler(String node, Ticker ticker, Delays delays) {
-    this(node, ticker, delays, new TaskFailures(ticker), () -> {});
+        ticker,
+        delays,
+        random,
+        () -> new UUID(random.nextLong(), random.nextLong()),
+        new TaskFailures(ticker),
+        () -> {});
   }
 
   private Scheduler(
-      String node, Ticker ticker, Delays delays, TaskFailures failures, Runnable end) {
+      String node,
+      Ticker ticker,
+      Delays delays,
+      RandomGenerator random,
+      Supplier<UUID> uuids,
+      TaskFailures failures,
+      Runnable end) {
     this.node = node;
     this.ticker = ticker;
     this.delays = delays;
+    this.random = random;
+    this.uuids = uuids;
     this.failures = failures;
     this.end = end;
   }
 
+  /**
+   * The scheduler of a node or client, which closes it. {@link #SYSTEM} gives each one timer
+   * threads of its own.
+   */
+  public Scheduler open(String owner) {
+    TaskFailures own = new TaskFailures(ticker);
+    if (this != SYSTEM) {
+      return new Scheduler(owner, ticker, delays, random, uuids, own, () -> {});
+    }
+    ScheduledThreadPoolExecutor threads =
+        new ScheduledThreadPoolExecutor(
+            THREADS, task -> thread("kvorum-" + owner + "-timer", task));
+    threads.setRemoveOnCancelPolicy(true);
+    Delays timer = (task, nanos) -> threads.schedule(task, nanos, TimeUnit.NANOSECONDS);
+    return new Scheduler(owner, ticker, timer, random, uuids, own, threads::shutdownNow);
+  }
+
   /** A scheduler on the same threads that can be closed alone. */
   public Scheduler share() {
-    return new Scheduler(node, ticker, delays, failures, () -> {});
+    return new Scheduler(node, ticker, delays, random, uuids, failures, () -> {});
+  }
+
+  @Override
+  public long nanos() {
+    return ticker.nanos();
+  }
+
+  @Override
+  public long epochMillis() {
+    return ticker.epochMillis();
+  }
+
+  @Override
+  public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, long time, TimeUnit unit) {
+    return ticker.orTimeout(future, time, unit);
+  }
+
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> completeOnTimeout(
+      CompletableFuture<T> future, T value, long time, TimeUnit unit) {
+    return ticker.completeOnTimeout(future, value, time, unit);
+  }
+
+  @Override
+  public void park(long nanos) {
+    ticker.park(nanos);
+  }
+
+  /** Random numbers for jitter and first sequence numbers; predictable. */
+  public RandomGenerator random() {
+    return random;
+  }
+
+  /** An id that no other process draws. */
+  public UUID uuid() {
+    return uuids.get();
+  }
+
+  /** The delay before the next attempt, after the given number of retries. */
+  public long backoffNanos(Backoff backoff, int retries) {
+    return backoff.nanos(retries, random);
+  }
+
+  /** A daemon thread that is not started yet. An exception that ends it is logged. */
+  public Thread thread(String name, Runnable task) {
+    return Threads.create(name, task, failures);
+  }
+
+  /** Runs a task that may block in a new thread. */
+  public void start(String name, Runnable task) {
+    thread(name, task).start();
+  }
+
+  /** Up to the given number of threads for tasks that may block. Idle threads end. */
+  public ExecutorService pool(String name, int threads) {
+    return Threads.pool(threads, task -> thread(name, task));
+  }
+
+  /** A thread for a loop that may block; not started yet. */
+  public Worker worker(String name, Runnable loop) {
+    return new Worker(thread(name, loop));
+  }
+
+  /**
+   * Runs work in a new thread, waits for its end, and passes on its result or exception. An
+   * interrupt of the calling thread does not reach the work; the flag is set afterwards. Threads
+   * that Ratis starts from there are daemons, too.
+   */
+  public <T> T call(String name, Supplier<T> work) {
+    return Threads.call(work, task -> start(name, task));
+  }
+
+  /**
+   * Logs the failure of a step after which the loop of this thread goes on. That a replica is away,
+   * or a group has closed meanwhile, is not worth reporting.
+   */
+  public void reportStep(Exception failure) {
+    Threads.report(failure, failures);
   }
 
   /** The clock by which its tasks are due. */
   public Ticker ticker() {
     return ticker;
-  }
-
-  /** See {@link Deadline#after(Duration)}. */
-  public Deadline deadline(Duration timeout) {
-    return Deadline.after(timeout, ticker);
   }
 
   /** Runs a task once the time has passed; null when this scheduler is closed. */
@@ -124,7 +234,7 @@ public final class Scheduler implements AutoCloseable {
    *     closed
    */
   public boolean retry(Backoff backoff, int retries, Deadline deadline, Runnable attempt) {
-    long nanos = backoff.nanos(retries);
+    long nanos = backoffNanos(backoff, retries);
     return deadline.remainingNanos() > nanos && after(nanos, attempt) != null;
   }
 

@@ -5,8 +5,10 @@ import io.kvorum.api.KvException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -29,9 +31,13 @@ public final class Threads {
 
   /** A thread that is not started yet. */
   public static Thread create(String name, Runnable task) {
+    return create(name, task, TaskFailures.ALL);
+  }
+
+  static Thread create(String name, Runnable task, TaskFailures failures) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
-    thread.setUncaughtExceptionHandler((ended, failure) -> TaskFailures.ALL.report(name, failure));
+    thread.setUncaughtExceptionHandler((ended, failure) -> failures.report(name, failure));
     return thread;
   }
 
@@ -42,14 +48,13 @@ public final class Threads {
 
   /** Up to the given number of threads for tasks that may block. Idle threads end. */
   public static ExecutorService pool(String name, int threads) {
+    return pool(threads, task -> create(name, task));
+  }
+
+  static ExecutorService pool(int threads, ThreadFactory factory) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
-            threads,
-            threads,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            task -> create(name, task));
+            threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }
@@ -60,10 +65,13 @@ public final class Threads {
    * that Ratis starts from there are daemons, too.
    */
   public static <T> T call(String name, Supplier<T> work) {
+    return call(work, task -> start(name, task));
+  }
+
+  static <T> T call(Supplier<T> work, Executor thread) {
     CompletableFuture<T> result = new CompletableFuture<>();
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    start(
-        name,
+    thread.execute(
         () -> {
           try {
             result.complete(work.get());
@@ -101,13 +109,17 @@ public final class Threads {
    * or a group has closed meanwhile, is not worth reporting.
    */
   public static void report(Exception failure) {
+    report(failure, TaskFailures.ALL);
+  }
+
+  static void report(Exception failure, TaskFailures failures) {
     if (failure instanceof IOException
         || failure instanceof UncheckedIOException
         || failure instanceof KvException
         || failure instanceof IllegalStateException) {
       LOG.debug("a step is tried again later", failure);
     } else {
-      TaskFailures.ALL.report(Thread.currentThread().getName(), failure);
+      failures.report(Thread.currentThread().getName(), failure);
     }
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.runtime;
 
+import io.kvorum.api.UnavailableException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -68,4 +70,34 @@ public interface Ticker {
 
   /** Sleeps for up to the given time; an interrupt ends the sleep and stays set. */
   void park(long nanos);
+
+  /**
+   * Sleeps for the given time.
+   *
+   * @param when the context for the message of an interruption
+   * @throws UnavailableException if the thread is interrupted
+   */
+  default void pause(long nanos, String when) {
+    long end = nanos() + nanos;
+    while (end - nanos() > 0) {
+      park(end - nanos());
+      if (Thread.currentThread().isInterrupted()) {
+        throw new UnavailableException("interrupted " + when, null);
+      }
+    }
+  }
+
+  /**
+   * The deadline of a call that begins now.
+   *
+   * @throws io.kvorum.api.InvalidArgumentException if the timeout is not one of 1 ms to 1 hour
+   */
+  default Deadline deadline(Duration timeout) {
+    return Deadline.after(timeout, this);
+  }
+
+  /** A deadline that has passed. */
+  default Deadline passed() {
+    return new Deadline(nanos(), 0, this);
+  }
 }

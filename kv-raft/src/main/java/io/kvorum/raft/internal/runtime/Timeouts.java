@@ -26,6 +26,10 @@ final class Timeouts {
 
   private Timeouts() {}
 
+  static Future<?> schedule(Runnable task, long nanos) {
+    return TIMER.schedule(task, nanos, TimeUnit.NANOSECONDS);
+  }
+
   /** Runs the action after a time, unless the future is done before. Returns the future. */
   static <T extends @Nullable Object> CompletableFuture<T> unlessDone(
       CompletableFuture<T> future, long time, TimeUnit unit, Runnable action) {

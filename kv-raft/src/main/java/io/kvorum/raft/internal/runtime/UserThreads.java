@@ -60,7 +60,7 @@ public final class UserThreads extends ThreadPoolExecutor {
         IDLE_SECONDS,
         TimeUnit.SECONDS,
         new LinkedBlockingDeque<>(),
-        new NamedThreads(name, threads));
+        new NamedThreads(name, scheduler, threads));
     this.few = few;
     this.most = most;
     this.scheduler = scheduler;
@@ -154,12 +154,13 @@ public final class UserThreads extends ThreadPoolExecutor {
     }
   }
 
-  private record NamedThreads(String name, Set<Thread> threads) implements ThreadFactory {
+  private record NamedThreads(String name, Scheduler scheduler, Set<Thread> threads)
+      implements ThreadFactory {
 
     @Override
     public Thread newThread(Runnable work) {
       Thread thread =
-          Threads.create(
+          scheduler.thread(
               name,
               () -> {
                 threads.add(Thread.currentThread());

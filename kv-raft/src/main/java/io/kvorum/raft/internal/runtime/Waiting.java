@@ -80,13 +80,7 @@ public final class Waiting {
 
   /** Waits by another clock, such as that of a deadline. */
   public static void pause(Ticker ticker, long nanos, String when) {
-    long end = ticker.nanos() + nanos;
-    while (end - ticker.nanos() > 0) {
-      ticker.park(end - ticker.nanos());
-      if (Thread.currentThread().isInterrupted()) {
-        throw new UnavailableException("interrupted " + when, null);
-      }
-    }
+    ticker.pause(nanos, when);
   }
 
   /** The exception itself, with this thread's stack, if it is one of ours; else wrapped. */

@@ -17,7 +17,11 @@ public final class Worker implements AutoCloseable {
 
   /** The loop must end once {@link #isStopping} is true. */
   public Worker(String name, Runnable loop) {
-    this.thread = Threads.create(name, loop);
+    this(Threads.create(name, loop));
+  }
+
+  Worker(Thread thread) {
+    this.thread = thread;
   }
 
   /** Starts the thread; call once. */

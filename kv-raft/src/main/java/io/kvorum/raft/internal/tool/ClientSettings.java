@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tool;
 
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.time.Duration;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.List;
  * @param valueBytes the longest value that is written in one piece
  * @param requests writes in flight to each group
  * @param bytes of those writes
+ * @param scheduler the client opens its own scheduler from this one
  */
 public record ClientSettings(
     List<String> seeds,
@@ -22,4 +24,5 @@ public record ClientSettings(
     Duration timeout,
     int valueBytes,
     int requests,
-    long bytes) {}
+    long bytes,
+    Scheduler scheduler) {}

@@ -44,7 +44,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -163,8 +162,8 @@ public final class RemoteCluster implements AutoCloseable {
   private static Start begin(ClientSettings settings) {
     Deadline.checkTimeout(settings.timeout(), "timeout");
     settings.seeds().forEach(HostNames::check);
-    String id = "client-" + Long.toHexString(ThreadLocalRandom.current().nextLong());
-    Scheduler scheduler = new Scheduler(id);
+    String id = "client-" + Long.toHexString(settings.scheduler().random().nextLong());
+    Scheduler scheduler = settings.scheduler().open(id);
     PeerLinks links =
         PeerLinks.ofClient(
             Map::of, settings.dialling(), LONGEST_ANSWER_BYTES, RemoteReplica.TIMEOUT);
@@ -184,7 +183,8 @@ public final class RemoteCluster implements AutoCloseable {
                     .map(Integer::parseInt)
                     .orElse(NodeSettings.MAX_VALUE_BYTES),
                 REQUESTS_IN_FLIGHT,
-                BYTES_IN_FLIGHT);
+                BYTES_IN_FLIGHT,
+                Scheduler.SYSTEM);
     Start start = begin(settings.apply(Map.of()));
     try {
       Contact contact = contact(start);

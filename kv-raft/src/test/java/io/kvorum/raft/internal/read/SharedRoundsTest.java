@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class SharedRoundsTest {
 
-  private final Scheduler scheduler = new Scheduler("test");
+  private final Scheduler scheduler = Scheduler.SYSTEM.open("test");
   private final List<CompletableFuture<Integer>> begun = new CopyOnWriteArrayList<>();
   private final SharedRounds<Integer> rounds =
       new SharedRounds<>(

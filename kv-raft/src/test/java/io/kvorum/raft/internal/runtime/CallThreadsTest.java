@@ -16,7 +16,7 @@ class CallThreadsTest {
 
   private static final Duration LONG = Duration.ofMinutes(1);
 
-  private final Scheduler scheduler = new Scheduler("test");
+  private final Scheduler scheduler = Scheduler.SYSTEM.open("test");
   private final CallThreads threads = new CallThreads("test", scheduler);
   private final List<CompletableFuture<String>> answers = new ArrayList<>();
 

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.runtime;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.PriorityQueue;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -23,7 +24,7 @@ public final class ManualClock implements Ticker, Scheduler.Delays {
 
   /** A scheduler on this clock. */
   public Scheduler scheduler() {
-    return new Scheduler("manual", this, this);
+    return new Scheduler("manual", this, this, new Random(0));
   }
 
   @Override

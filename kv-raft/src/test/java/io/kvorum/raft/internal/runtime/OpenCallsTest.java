@@ -26,7 +26,8 @@ class OpenCallsTest {
               (task, nanos) -> {
                 alarms++;
                 return clock.schedule(task, nanos);
-              }));
+              },
+              new Random(0)));
 
   private class Waits extends OpenCalls.Call {
     @Override

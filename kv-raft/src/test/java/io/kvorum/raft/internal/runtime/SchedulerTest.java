@@ -23,7 +23,7 @@ class SchedulerTest {
       (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(TaskFailures.class);
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
   private final ManualClock clock = new ManualClock();
-  private final Scheduler scheduler = new Scheduler("throwing", clock, clock);
+  private final Scheduler scheduler = clock.scheduler().open("throwing");
 
   @BeforeEach
   void listen() {

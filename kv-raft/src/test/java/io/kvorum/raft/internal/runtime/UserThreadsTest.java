@@ -17,7 +17,7 @@ class UserThreadsTest {
 
   @Test
   void theyGrowWhileTasksWaitAndShrinkThoughTasksGoOnComing() {
-    try (Scheduler scheduler = new Scheduler("test")) {
+    try (Scheduler scheduler = Scheduler.SYSTEM.open("test")) {
       UserThreads threads = new UserThreads("test", FEW, 100, scheduler);
       for (int round = 0; round < 2; round++) {
         CountDownLatch all = new CountDownLatch(WAITING);

@@ -33,7 +33,7 @@ final class SubmitterTest {
 
   private static final ByteString URGENT = Commands.of(new Request.Clock(7));
 
-  private final Scheduler scheduler = new Scheduler("n1");
+  private final Scheduler scheduler = Scheduler.SYSTEM.open("n1");
   private final List<String> asked = new ArrayList<>();
   private final Submitter submitter =
       new Submitter(

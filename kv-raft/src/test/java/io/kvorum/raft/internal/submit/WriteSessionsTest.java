@@ -33,7 +33,7 @@ class WriteSessionsTest {
 
   private static final Duration HOUR = Duration.ofHours(1);
 
-  private final Scheduler scheduler = new Scheduler("test");
+  private final Scheduler scheduler = Scheduler.SYSTEM.open("test");
   private final AtomicLong ts = new AtomicLong(100);
   private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 1_000); // it runs over
   private final Queue<Request> log = new ConcurrentLinkedQueue<>();

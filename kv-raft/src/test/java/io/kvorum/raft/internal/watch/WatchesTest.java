@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 final class WatchesTest {
 
   private final WatchedStore store = new WatchedStore();
-  private final Scheduler scheduler = new Scheduler("n1");
+  private final Scheduler scheduler = Scheduler.SYSTEM.open("n1");
   private final Watches watches =
       new Watches("n1", store.store, store.waiters, scheduler, System::currentTimeMillis);
 
