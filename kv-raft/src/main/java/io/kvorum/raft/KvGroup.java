@@ -18,7 +18,7 @@ import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.RaftPort;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
-import io.kvorum.raft.internal.ratis.GroupLevel;
+import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.replica.Membership;
 import io.kvorum.raft.internal.replica.Replica;

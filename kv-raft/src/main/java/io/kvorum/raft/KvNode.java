@@ -19,7 +19,7 @@ import io.kvorum.raft.internal.node.LoneStart;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.RaftPort;
-import io.kvorum.raft.internal.ratis.GroupLevel;
+import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.replica.LocalStoreView;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.replica.SplitBrain;

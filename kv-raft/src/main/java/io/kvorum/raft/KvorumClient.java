@@ -7,7 +7,9 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.HostNames;
+import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -140,7 +142,7 @@ public final class KvorumClient implements AutoCloseable {
 
     private List<String> seeds = List.of();
     private String cluster = "kvorum";
-    private Dialling dialling = Dialling.PLAIN;
+    private Network network = new GrpcNetwork(Dialling.PLAIN);
     private Duration timeout = Duration.ofSeconds(10);
     private int valueBytes = StoreOptions.DEFAULT_MAX_VALUE_BYTES;
     private int requests = NodeSettings.DEFAULT_WRITES_IN_FLIGHT;
@@ -185,7 +187,7 @@ public final class KvorumClient implements AutoCloseable {
      */
     public Builder tls(TlsOptions options) {
       ArgumentChecks.notNull(options, "options");
-      dialling = options.transport().dialling();
+      network = new GrpcNetwork(options.transport().dialling());
       return this;
     }
 
@@ -228,9 +230,10 @@ public final class KvorumClient implements AutoCloseable {
       return this;
     }
 
-    /** For a simulation: the source of the client's time, threads and randomness. */
-    Builder scheduler(Scheduler simulated) {
-      scheduler = simulated;
+    /** For a simulation: the client's time, threads, randomness and connections. */
+    Builder simulated(Scheduler itsScheduler, Network itsNetwork) {
+      scheduler = itsScheduler;
+      network = itsNetwork;
       return this;
     }
 
@@ -244,7 +247,7 @@ public final class KvorumClient implements AutoCloseable {
       }
       return new KvorumClient(
           new ClientSettings(
-              seeds, cluster, dialling, timeout, valueBytes, requests, bytes, scheduler));
+              seeds, cluster, network, timeout, valueBytes, requests, bytes, scheduler));
     }
   }
 }

@@ -13,13 +13,14 @@ import io.kvorum.raft.internal.clock.MovableClock;
 import io.kvorum.raft.internal.node.Bootstrap;
 import io.kvorum.raft.internal.node.DataDirectory;
 import io.kvorum.raft.internal.node.DefaultId;
+import io.kvorum.raft.internal.node.Environment;
 import io.kvorum.raft.internal.node.GroupProfile;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.MemberNames;
 import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.RaftSettings;
 import io.kvorum.raft.internal.node.RestoredDirectory;
 import io.kvorum.raft.internal.node.Startup;
+import io.kvorum.raft.internal.ratis.Production;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -90,6 +91,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   private Duration sessionTimeToLive = Duration.ofHours(1);
   private Duration uploadTimeToLive = Duration.ofMinutes(10);
   private Scheduler scheduler = Scheduler.SYSTEM;
+  private Environment environment = new Production();
   private @Nullable LongSupplier epochMillis;
   private SkippedTime skipped = new SkippedTime();
   private UnaryOperator<LeaderRoute> route = UnaryOperator.identity();
@@ -337,9 +339,10 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
     return this;
   }
 
-  /** For a simulation: the source of the node's time, threads and randomness. */
-  NodeBuilder scheduler(Scheduler simulated) {
-    scheduler = simulated;
+  /** For a simulation: what the node runs on. */
+  NodeBuilder simulated(Scheduler itsScheduler, Environment itsEnvironment) {
+    scheduler = itsScheduler;
+    environment = itsEnvironment;
     return this;
   }
 
@@ -490,6 +493,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
         epochMillis != null ? epochMillis : scheduler::epochMillis,
         skipped,
         scheduler,
+        environment,
         route,
         seeds.isEmpty() ? join : seeds,
         bootstrap(self, members.size()),
@@ -538,7 +542,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
     long inFlight = 3 * Math.min(maxBytes, Long.MAX_VALUE / 8);
     return inFlight
         + Math.min(MemoryBudget.of(options), HIGHEST_MEMTABLES_TWICE)
-        + 2L * RaftSettings.SEGMENT_BYTES
+        + 2L * NodeSettings.SEGMENT_BYTES
         + COMPACTION_BYTES;
   }
 

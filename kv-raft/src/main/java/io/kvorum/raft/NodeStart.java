@@ -10,7 +10,6 @@ import io.kvorum.raft.internal.node.Bootstrap;
 import io.kvorum.raft.internal.node.DefaultId;
 import io.kvorum.raft.internal.node.DeferredFork;
 import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.node.HostProcess;
 import io.kvorum.raft.internal.node.Joining;
 import io.kvorum.raft.internal.node.ListenAddress;
 import io.kvorum.raft.internal.node.LoneStart;
@@ -41,7 +40,7 @@ final class NodeStart {
   }
 
   static KvNode start(NodeSettings given, Opening node) {
-    HostProcess.protect();
+
     DeferredFork.finish(given, given.allowedLevel());
     NodeSettings settings = given.bootstrap() == Bootstrap.LONE ? LoneStart.resolve(given) : given;
     if (DefaultId.isOfGroupOfOne(settings)) {

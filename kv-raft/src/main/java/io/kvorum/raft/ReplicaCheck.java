@@ -7,7 +7,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.checkpoint.CheckpointCheck;
 import io.kvorum.raft.internal.blob.BlobCheck;
 import io.kvorum.raft.internal.log.RaftLogTail;
-import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.store.DirectoryLock;

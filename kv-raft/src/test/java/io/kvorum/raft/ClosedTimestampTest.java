@@ -19,7 +19,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.replica.LocalGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import java.io.IOException;
@@ -108,7 +108,7 @@ class ClosedTimestampTest {
 
     assertThat(
             classes
-                .get(GroupServer.class)
+                .get(RaftGroup.class)
                 .getMethod("propose", ProposalGate.class)
                 .getAccessesToSelf())
         .extracting(access -> access.getOriginOwner().getSimpleName())

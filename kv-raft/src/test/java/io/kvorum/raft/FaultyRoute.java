@@ -4,10 +4,11 @@ package io.kvorum.raft;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import java.io.IOException;
 import java.util.List;
@@ -18,7 +19,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** A node's ways into the log, on which writes with a key in them meet what the test says. */
@@ -61,14 +61,14 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
   }
 
   /** Lets what is under way arrive; completes when it is carried out. */
-  List<CompletableFuture<RaftClientReply>> arrive() {
+  List<CompletableFuture<Reply>> arrive() {
     fault = Fault.NONE;
     return underWay.stream().map(command -> inner.propose(gate(command))).toList();
   }
 
   /** Has a command carried out, past all faults. */
   void carryOut(Request request) {
-    RaftClientReply unused = inner.propose(gate(Commands.of(request))).join();
+    Reply unused = inner.propose(gate(Commands.of(request))).join();
   }
 
   private Fault take(ByteString content) {
@@ -96,7 +96,7 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
   }
 
   @Override
-  public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+  public CompletableFuture<Reply> propose(ProposalGate command) {
     if (withoutHistory
         && Commands.decode(command.getContent()).requests().stream()
             .anyMatch(Request.BeginHistory.class::isInstance)) {
@@ -108,8 +108,7 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
       underWay.add(command.getContent());
       return new CompletableFuture<>();
     }
-    CompletableFuture<RaftClientReply> reply =
-        inner.propose(withoutSessions ? passing(command) : command);
+    CompletableFuture<Reply> reply = inner.propose(withoutSessions ? passing(command) : command);
     return switch (met) {
       case ANSWER_LOST ->
           reply.thenCompose(done -> CompletableFuture.failedFuture(new IOException("lost")));

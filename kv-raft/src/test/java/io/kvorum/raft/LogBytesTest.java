@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
-import io.kvorum.raft.internal.node.RaftSettings;
+import io.kvorum.raft.internal.node.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ final class LogBytesTest {
       }
       // Up to the bound since the last checkpoint, half of it below; a segment more on either side,
       // and the one that is allocated for what comes.
-      int most = CHECKPOINT_BYTES * 3 / 2 + 3 * RaftSettings.SEGMENT_BYTES;
+      int most = CHECKPOINT_BYTES * 3 / 2 + 3 * NodeSettings.SEGMENT_BYTES;
       Awaitility.await("the purge").until(() -> logBytes() <= most);
       assertThat(node.logBacklog().firstIndex()).isPositive();
       assertThat(node.logBacklog().keptEntries()).as("a tail stays").isGreaterThanOrEqualTo(3);

@@ -43,8 +43,8 @@ class NodeBuilderTest {
     NodeBuilder other = new NodeBuilder();
     one.dataDir(Path.of("x")).cluster("one");
     other.dataDir(Path.of("x")).cluster("other");
-    assertThat(one.settings().raftGroup().getGroupId())
-        .isNotEqualTo(other.settings().raftGroup().getGroupId());
+    assertThat(NodeSettings.idOf(one.settings().cluster()))
+        .isNotEqualTo(NodeSettings.idOf(other.settings().cluster()));
   }
 
   @ParameterizedTest

@@ -10,10 +10,11 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.rules.ShortTimeout;
 import java.io.IOException;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -64,7 +64,7 @@ final class RefusedMoveTest {
     }
 
     @Override
-    public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+    public CompletableFuture<Reply> propose(ProposalGate command) {
       boolean isLast =
           !refuses
               && Commands.decode(command.getContent()).requests().stream()

@@ -5,7 +5,7 @@ import static io.kvorum.raft.ThreeNodes.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ final class RestartedAppenderTest {
       int number = Integer.parseInt(followers.get(0).awaitLeader(PATIENCE).substring(1));
       KvNode leader = followers.remove(number - 1);
       followers.get(0).close(); // each commit needs the other one now
-      GroupServer server = leader.groups().first().server();
+      RaftGroup server = leader.groups().first().server();
       long term = server.term();
       LeaderState office = leaderState(server);
       List<LogAppender> before = appenders(office);
@@ -70,7 +70,7 @@ final class RestartedAppenderTest {
     }
   }
 
-  private static LeaderState leaderState(GroupServer server) throws ReflectiveOperationException {
+  private static LeaderState leaderState(RaftGroup server) throws ReflectiveOperationException {
     Object role = valueOf(valueOf(server, "division"), "role");
     return (LeaderState)
         Objects.requireNonNull(((AtomicReference<?>) valueOf(role, "leaderState")).get());

@@ -133,7 +133,7 @@ final class UnfitReplicaTest {
       random.nextBytes(values.get(i));
       n(1).kv().put(new byte[] {1, (byte) i}, values.get(i));
     }
-    RocksMvccStore store = n(1).groups().first().state().store();
+    RocksMvccStore store = (RocksMvccStore) n(1).groups().first().state().store();
     assertThat(n(1).kv().get(KEY)).isNull(); // it has applied all of them
     store.rewriteFiles(true); // so that no compaction meets the damage first
     n(1).kv().put(KEY, KEY);

@@ -3,10 +3,11 @@ package io.kvorum.raft;
 
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Has leaders put other requests into the log than they were asked to: a fault to be found. */
@@ -79,7 +79,7 @@ public final class PlantedCommands {
     }
 
     @Override
-    public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+    public CompletableFuture<Reply> propose(ProposalGate command) {
       List<Request> requests =
           Commands.decode(command.getContent()).requests().stream().map(this::change).toList();
       return CompletableFuture.allOf(
@@ -87,7 +87,7 @@ public final class PlantedCommands {
           .thenCompose(due -> propose(command, Commands.of(requests)));
     }
 
-    private CompletableFuture<RaftClientReply> propose(ProposalGate command, ByteString content) {
+    private CompletableFuture<Reply> propose(ProposalGate command, ByteString content) {
       return real.propose(
           new ProposalGate() {
             @Override

@@ -10,7 +10,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.raft.KvNode;
-import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.raft.internal.node.DataDirectory;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
 import java.io.IOException;

@@ -4,8 +4,7 @@ package io.kvorum.fsm.apply;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.MvccStore;
 import java.io.IOException;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A second store of a running replica, which is brought up to date from the replica's own log. One
@@ -13,7 +12,13 @@ import org.apache.ratis.server.raftlog.RaftLog;
  *
  * @param store began as a checkpoint of the same group
  */
-public record TwinStore(CheckpointableStore store, RaftLog log) {
+public record TwinStore(CheckpointableStore store, Log log) {
+
+  /** The entries of a replica's log. */
+  public interface Log {
+    /** Null if the log does not hold the entry. */
+    LogReplay.@Nullable Entry entry(long index) throws IOException;
+  }
 
   /**
    * Applies the log up to an entry that is committed.
@@ -23,11 +28,11 @@ public record TwinStore(CheckpointableStore store, RaftLog log) {
   public void applyUpTo(long index) throws IOException {
     try (LogReplay replay = new LogReplay(store, MvccStore.LATEST)) {
       for (long next = replay.position().index() + 1; next <= index; next++) {
-        LogEntryProto entry = log.get(next);
+        LogReplay.Entry entry = log.entry(next);
         if (entry == null) {
           throw new IOException("entry " + next + " is not in the log any more");
         }
-        boolean unused = replay.add(LogReplay.Entry.of(entry));
+        boolean unused = replay.add(entry);
       }
       replay.finish();
     }

@@ -2,6 +2,7 @@
 package io.kvorum.testkit.steps;
 
 import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.ratis.RatisGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Field;
@@ -34,7 +35,7 @@ final class PurgeUnderReader {
       Method replica = first.getType().getDeclaredMethod("replica");
       Field ofLog = RaftLogBase.class.getDeclaredField("lock");
       AccessibleObject.setAccessible(new AccessibleObject[] {first, replica, ofLog}, true);
-      this.log = ((Replica) replica.invoke(first.get(leader))).server().log();
+      this.log = ((RatisGroup) ((Replica) replica.invoke(first.get(leader))).server()).log();
       this.lock = (ReentrantReadWriteLock) ofLog.get(log);
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("the log of a node is not where it was", e);

@@ -30,6 +30,7 @@ import io.kvorum.raft.TlsProperties;
 import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tls.Transport;
@@ -319,7 +320,8 @@ class AccessTest {
   }
 
   private PeerAnswer ask(int client, PeerRequest request) {
-    try (PeerLinks links = PeerLinks.to(at(1), dialling(client), 1 << 20, PATIENCE)) {
+    try (PeerLinks links =
+        PeerLinks.to(at(1), new GrpcNetwork(dialling(client)), 1 << 20, PATIENCE)) {
       return links.ask(at(1), request).join();
     }
   }

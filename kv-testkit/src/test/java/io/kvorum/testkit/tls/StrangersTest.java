@@ -11,6 +11,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.testkit.FreePorts;
@@ -147,7 +148,7 @@ class StrangersTest {
     TlsOptions other =
         AUTHORITY.files(folder.resolve("other"), AUTHORITY.certify("127.0.0.9")).options();
     Dialling dialling = other.transport().dialling();
-    try (PeerLinks links = PeerLinks.to(ADDRESSES.get("n1"), dialling, LONGEST)) {
+    try (PeerLinks links = PeerLinks.to(ADDRESSES.get("n1"), new GrpcNetwork(dialling), LONGEST)) {
       assertThat(ask(links, new PeerRequest.AskMembers())).isInstanceOf(PeerAnswer.Members.class);
       assertThat(ask(links, new PeerRequest.RemoveMember("n2", 1_000)))
           .isInstanceOfSatisfying(
@@ -163,7 +164,7 @@ class StrangersTest {
     refusesAdministrators(channel("n1", OPTIONS.get("n2").transport().dialling()));
     try (KvNode plain = KvNode.open(folder.resolve("plain"))) {
       refusesAdministrators(
-          PeerLinks.dial(
+          GrpcNetwork.channel(
               plain.members().values().iterator().next().address(),
               LONGEST,
               Dialling.PLAIN.toAll()));
@@ -185,7 +186,8 @@ class StrangersTest {
 
   @Test
   void plainTextIsRefused() {
-    try (PeerLinks links = PeerLinks.to(ADDRESSES.get("n1"), Dialling.PLAIN, LONGEST)) {
+    try (PeerLinks links =
+        PeerLinks.to(ADDRESSES.get("n1"), new GrpcNetwork(Dialling.PLAIN), LONGEST)) {
       assertThatThrownBy(() -> ask(links, new PeerRequest.AskMembers())).isNotNull();
     }
   }
@@ -211,11 +213,12 @@ class StrangersTest {
   }
 
   private static ManagedChannel channel(String to, Dialling dialling) {
-    return PeerLinks.dial(ADDRESSES.get(to), LONGEST, dialling.toAll());
+    return GrpcNetwork.channel(ADDRESSES.get(to), LONGEST, dialling.toAll());
   }
 
   private static PeerLinks links(String from) {
-    return PeerLinks.to(ADDRESSES.get("n1"), OPTIONS.get(from).transport().dialling(), LONGEST);
+    return PeerLinks.to(
+        ADDRESSES.get("n1"), new GrpcNetwork(OPTIONS.get(from).transport().dialling()), LONGEST);
   }
 
   private static PeerAnswer ask(PeerLinks links, PeerRequest request) {

@@ -16,6 +16,7 @@ import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.blob.BlobReaders;
 import io.kvorum.raft.internal.blob.BlobSource;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -33,9 +34,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /** The source of backups: the checkpoints and the log of a running replica. Thread-safe. */
@@ -52,7 +50,7 @@ public final class BackupSource implements LogSource {
   private static final String HOLDER = "a backup";
 
   private final KvStateMachine stateMachine;
-  private final RaftLog log;
+  private final RaftGroup log;
   private final CheckpointableStore store;
   private final Supplier<Commit> applied;
   private final BooleanSupplier isReady;
@@ -72,7 +70,7 @@ public final class BackupSource implements LogSource {
    */
   public BackupSource(
       KvStateMachine stateMachine,
-      RaftLog log,
+      RaftGroup log,
       CheckpointableStore store,
       Supplier<Commit> applied,
       BooleanSupplier isReady,
@@ -276,12 +274,11 @@ public final class BackupSource implements LogSource {
 
   @Override
   public boolean holds(LogPosition position) {
-    return log.contains(TermIndex.valueOf(position.term(), position.index()));
+    return log.holds(position);
   }
 
   @Override
   public LogReplay.@Nullable Entry entry(long index) throws IOException {
-    LogEntryProto entry = log.get(index);
-    return entry == null ? null : LogReplay.Entry.of(entry);
+    return log.entry(index);
   }
 }

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.blob;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.util.ArrayList;
 import java.util.List;

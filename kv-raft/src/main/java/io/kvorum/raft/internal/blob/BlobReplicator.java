@@ -5,7 +5,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;

@@ -19,7 +19,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.blob.BlobReplicator;
-import io.kvorum.raft.internal.ratis.GroupLevel;
+import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;

@@ -11,7 +11,7 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.ratis.GroupLevel;
+import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.submit.PendingWrite;

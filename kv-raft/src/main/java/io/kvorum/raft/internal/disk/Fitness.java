@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.disk;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;

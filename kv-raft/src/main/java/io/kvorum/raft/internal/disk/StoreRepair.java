@@ -9,7 +9,7 @@ import io.kvorum.fsm.apply.TwinStore;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.fsm.checkpoint.HeldCheckpoint;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.DiskReserve;
@@ -37,7 +37,7 @@ import java.util.function.Function;
 public record StoreRepair(
     RocksMvccStore store,
     Checkpointer checkpointer,
-    GroupServer server,
+    RaftGroup server,
     DiskReserve reserve,
     Path scratch,
     Function<String, CheckpointExport.Source> copies,
@@ -96,7 +96,7 @@ public record StoreRepair(
           throw new IOException(damage.get());
         }
       }
-      TwinStore twin = new TwinStore(second, server.log());
+      TwinStore twin = new TwinStore(second, server::entry);
       approach(twin, cancel);
       checkpointer.replaceBy(twin, scratch.resolve("links"));
     }

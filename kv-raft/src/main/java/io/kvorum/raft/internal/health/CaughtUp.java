@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.health;
 
-import io.kvorum.raft.internal.ratis.Absence;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.Absence;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.read.ReadTimestamps;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -48,7 +48,7 @@ public final class CaughtUp {
     int lost();
   }
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final AppliedWaiters applied;
   private final ReadTimestamps readTimestamps;
   private final BooleanSupplier isAdmitted;
@@ -63,7 +63,7 @@ public final class CaughtUp {
    * @param absence the replicas that cannot be reached, as far as that is known already
    */
   public CaughtUp(
-      GroupServer server,
+      RaftGroup server,
       AppliedWaiters applied,
       ReadTimestamps readTimestamps,
       BooleanSupplier isAdmitted,

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.health;
 
 import io.kvorum.raft.internal.disk.Fitness;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -14,7 +14,7 @@ import java.util.Optional;
 /** Whether a replica may go on, and whether it can serve. Thread-safe. */
 public final class Health {
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final CaughtUp caughtUp;
   private final DiskReserve reserve;
   private final Fitness fitness;
@@ -22,11 +22,7 @@ public final class Health {
   private volatile Optional<FurtherGroups> further = Optional.empty();
 
   public Health(
-      GroupServer server,
-      CaughtUp caughtUp,
-      DiskReserve reserve,
-      Fitness fitness,
-      Serving serving) {
+      RaftGroup server, CaughtUp caughtUp, DiskReserve reserve, Fitness fitness, Serving serving) {
     this.server = server;
     this.caughtUp = caughtUp;
     this.reserve = reserve;

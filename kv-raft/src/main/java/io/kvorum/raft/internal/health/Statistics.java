@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.health;
 
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.submit.Submitter;
 import io.kvorum.raft.internal.watch.Watches;
@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 public final class Statistics {
 
   private final String cluster;
-  private final GroupServer server;
+  private final RaftGroup server;
   private final AppliedWaiters applied;
   private final Submitter submitter;
   private final Watches watches;
@@ -32,7 +32,7 @@ public final class Statistics {
    */
   public Statistics(
       String cluster,
-      GroupServer server,
+      RaftGroup server,
       AppliedWaiters applied,
       Submitter submitter,
       Watches watches,

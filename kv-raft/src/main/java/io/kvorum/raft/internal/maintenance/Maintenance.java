@@ -7,7 +7,7 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.clock.ClockQuestions;
 import io.kvorum.raft.internal.clock.GroupClock;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Worker;
@@ -36,7 +36,7 @@ public final class Maintenance implements AutoCloseable {
   private static final int PERIODS_PER_RETENTION = 32;
   private static final long PROPOSAL_SECONDS = 60;
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final OutageGate log;
   private final GroupClock clock;
   private final ClockQuestions clocks;
@@ -57,7 +57,7 @@ public final class Maintenance implements AutoCloseable {
    * @param failed called when the store fails during maintenance; the thread has ended then
    */
   public Maintenance(
-      GroupServer server,
+      RaftGroup server,
       OutageGate log,
       PeerLinks links,
       CheckpointableStore store,
@@ -153,8 +153,8 @@ public final class Maintenance implements AutoCloseable {
                 TimeUnit.SECONDS)
             .handle(
                 (reply, error) -> {
-                  if (error != null || !reply.isSuccess()) {
-                    LOG.debug("{} was not carried out: {} {}", request, reply, error);
+                  if (error != null) {
+                    LOG.debug("{} was not carried out", request, error);
                   }
                   return reply;
                 });

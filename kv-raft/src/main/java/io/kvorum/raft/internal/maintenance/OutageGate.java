@@ -8,6 +8,7 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.SessionRenewal;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Optional;
@@ -16,7 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import org.apache.ratis.protocol.RaftClientReply;
 
 /**
  * Keeps an outage from ending the sessions, and the outcomes in doubt with them. After a long time
@@ -36,7 +36,7 @@ public final class OutageGate {
   private final CheckpointableStore store;
   private final LongSupplier term;
   private final LongSupplier epochMillis;
-  private final Function<ProposalGate, CompletableFuture<RaftClientReply>> log;
+  private final Function<ProposalGate, CompletableFuture<Reply>> log;
   private final AtomicBoolean isRenewing = new AtomicBoolean();
   private volatile Known known = new Known(0, Long.MAX_VALUE);
 
@@ -49,7 +49,7 @@ public final class OutageGate {
       CheckpointableStore store,
       LongSupplier term,
       LongSupplier epochMillis,
-      Function<ProposalGate, CompletableFuture<RaftClientReply>> log) {
+      Function<ProposalGate, CompletableFuture<Reply>> log) {
     this.store = store;
     this.term = term;
     this.epochMillis = epochMillis;
@@ -59,7 +59,7 @@ public final class OutageGate {
   /**
    * Proposes a command on this replica; every proposal must pass through this method. Never throws.
    */
-  public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+  public CompletableFuture<Reply> propose(ProposalGate command) {
     return isHeldBack()
         ? CompletableFuture.failedFuture(
             new NotLeaderHereException("the leader renews the sessions after an outage"))
@@ -109,7 +109,7 @@ public final class OutageGate {
     if (isRenewing.compareAndSet(false, true)) {
       ProposalGate command =
           new MaintenanceCommand(Commands.of(renewal.requests()), renewal.clockHint());
-      CompletableFuture<RaftClientReply> unused =
+      CompletableFuture<Reply> unused =
           Ticker.SYSTEM
               .orTimeout(log.apply(command), PROPOSAL_SECONDS, TimeUnit.SECONDS)
               .whenComplete((reply, error) -> isRenewing.set(false));

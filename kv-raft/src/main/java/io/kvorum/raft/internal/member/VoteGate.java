@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.member;
 
+import io.kvorum.raft.internal.raft.RaftVoter;
+import io.kvorum.raft.internal.raft.RaftVoter.Vote;
+import io.kvorum.raft.internal.raft.RaftVoter.VoteRequest;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -9,9 +12,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 public final class VoteGate {
 
   /** Sends a request for a vote to the peer that it names. */
-  interface Line {
-    RequestVoteReplyProto send(RequestVoteRequestProto request) throws IOException;
+  public interface Line {
+    Vote send(VoteRequest request) throws IOException;
   }
 
   /*
@@ -104,7 +104,8 @@ public final class VoteGate {
     }
   }
 
-  VotingEligibility eligibility() {
+  /** How far this replica may take part. */
+  public VotingEligibility eligibility() {
     return eligibility;
   }
 
@@ -133,10 +134,9 @@ public final class VoteGate {
    *
    * @param addresses where the message says that the leader is
    */
-  boolean follows(RaftRpcRequestProto header, long term, Supplier<Stream<String>> addresses)
+  public boolean follows(String leader, long term, Supplier<Stream<String>> addresses)
       throws IOException {
-    if (!eligibility.mayFollow(term)
-        || !eligibility.isAnsweredBy(header.getRequestorId().toStringUtf8(), addresses)) {
+    if (!eligibility.mayFollow(term) || !eligibility.isAnsweredBy(leader, addresses)) {
       return false;
     }
     voter.enterTerm(term);
@@ -157,7 +157,7 @@ public final class VoteGate {
   }
 
   /** Holds or releases the election timer. To be called when the log has changed. */
-  void updateTimer() {
+  public void updateTimer() {
     synchronized (timer) {
       voter.holdElectionTimer(!mayStand() || hasJustStarted);
     }
@@ -173,15 +173,15 @@ public final class VoteGate {
   // ---- as a voter ----------------------------------------------------------------------------
 
   /** Answers a candidate; null if this replica may not answer it yet. */
-  @Nullable RequestVoteReplyProto answer(RequestVoteRequestProto request) throws IOException {
-    RaftRpcRequestProto header = request.getServerRequest();
+  public @Nullable Vote answer(VoteRequest request) throws IOException {
+
     if (!takesPartIn(request)
         || !eligibility.isAnsweredBy(
-            header.getRequestorId().toStringUtf8(), () -> SenderFields.address(header))) {
+            request.candidate(), () -> Stream.ofNullable(request.address()))) {
       return null;
     }
     synchronized (this) {
-      if (promisedNanos() > 0 && !SenderFields.hasLeaderSteppedDown(header)) {
+      if (promisedNanos() > 0 && !request.leaderSteppedDown()) {
         return voter.refuse(request);
       }
       votesUnderWay++;
@@ -196,19 +196,19 @@ public final class VoteGate {
   }
 
   /** Refuses a vote to a replica that is no member. The leader adds that it was removed. */
-  RequestVoteReplyProto refuse(RequestVoteRequestProto request) {
+  public Vote refuse(VoteRequest request) {
     return voter.refuse(request);
   }
 
-  private boolean takesPartIn(RequestVoteRequestProto request) {
-    long term = request.getCandidateTerm();
-    return request.getPreVote() ? eligibility.mayEncourage(term) : eligibility.mayVote(term);
+  private boolean takesPartIn(VoteRequest request) {
+    long term = request.term();
+    return request.isPreVote() ? eligibility.mayEncourage(term) : eligibility.mayVote(term);
   }
 
   // ---- as a candidate ------------------------------------------------------------------------
 
   /** Whether this replica takes leadership over from the leader of this term. */
-  boolean takesOver(String leader, long term) {
+  public boolean takesOver(String leader, long term) {
     if (!mayStand()) {
       return false;
     }
@@ -220,7 +220,7 @@ public final class VoteGate {
    * Whether a message of this term was overtaken by the hand-over that its sender has just begun.
    * The sender hears of the new term by the request for its vote, so the message needs no answer.
    */
-  boolean isOvertaken(long term) {
+  public boolean isOvertaken(long term) {
     HandOver given = handOver;
     return given != null
         && term == given.term - 1
@@ -233,26 +233,26 @@ public final class VoteGate {
    *
    * @throws IOException if this replica may not; Raft counts that as a peer without an answer
    */
-  RequestVoteReplyProto ask(RequestVoteRequestProto request, Line line) throws IOException {
-    String peer = request.getServerRequest().getReplyId().toStringUtf8();
+  public Vote ask(VoteRequest request, Line line) throws IOException {
+    String peer = request.voter();
     if (!takesPartIn(request)) {
       throw new IOException("this replica may not stand for election before it is admitted");
-    } else if (request.getPreVote() && eligibility.standsBack()) {
+    } else if (request.isPreVote() && eligibility.standsBack()) {
       throw new IOException("this replica is unfit to lead, and lets the others stand first");
     } else if (!eligibility.isAnsweredBy(peer, Stream::empty)) {
       throw new IOException("replica " + peer + " has not said yet that it knows this one");
     }
     voter.syncTermAndVote();
-    if (request.getPreVote()) {
+    if (request.isPreVote()) {
       return line.send(request);
     }
     HandOver given = handOver;
     try {
-      if (given != null && given.term == request.getCandidateTerm()) {
+      if (given != null && given.term == request.term()) {
         if (peer.equals(given.leader)) {
           return askLeader(given, request, line);
         } else if (given.awaitStepDown(longestPromiseNanos / 2)) {
-          return line.send(SenderFields.withLeaderSteppedDown(request));
+          return line.send(request.afterStepDown());
         }
       }
       while (promisedNanos() > 0) { // its own vote is a part of the majority
@@ -268,11 +268,10 @@ public final class VoteGate {
     return line.send(request);
   }
 
-  private static RequestVoteReplyProto askLeader(
-      HandOver given, RequestVoteRequestProto request, Line line) throws IOException {
+  private static Vote askLeader(HandOver given, VoteRequest request, Line line) throws IOException {
     try {
-      RequestVoteReplyProto reply = line.send(request);
-      given.hasSteppedDown = reply.getTerm() >= given.term;
+      Vote reply = line.send(request);
+      given.hasSteppedDown = reply.term() >= given.term;
       return reply;
     } finally {
       given.answered.countDown();
@@ -280,7 +279,7 @@ public final class VoteGate {
   }
 
   /** To be called before this replica sends a message as the leader. */
-  void lead() throws IOException {
+  public void lead() throws IOException {
     voter.syncTermAndVote(); // a lone voter has asked no peer
     noteLeaderOf(voter.durableTerm());
   }

@@ -128,7 +128,8 @@ public final class VotingEligibility {
     outlivesRemoval = true;
   }
 
-  boolean outlivesRemoval() {
+  /** Whether the replica stays open when a leader says that it was removed. */
+  public boolean outlivesRemoval() {
     return outlivesRemoval;
   }
 

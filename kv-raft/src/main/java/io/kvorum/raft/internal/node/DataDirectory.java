@@ -6,8 +6,8 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.log.RaftLogTail;
 import io.kvorum.raft.internal.log.StoredLog;
+import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.raft.internal.member.PeerIncarnations;
-import io.kvorum.raft.internal.member.StoredMembers;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -169,7 +169,8 @@ public final class DataDirectory implements AutoCloseable {
     return log(root, settings);
   }
 
-  Path raft() {
+  /** Where Raft keeps log, votes and checkpoints. */
+  public Path raft() {
     return root.resolve("raft");
   }
 

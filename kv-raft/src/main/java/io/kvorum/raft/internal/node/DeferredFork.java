@@ -16,7 +16,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.log.RaftLogTail;
 import io.kvorum.raft.internal.log.StoredLog;
-import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;

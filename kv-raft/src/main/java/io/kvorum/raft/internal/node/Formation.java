@@ -82,7 +82,7 @@ final class Formation {
     try (PeerLinks links =
         PeerLinks.ofClient(
             Map::of,
-            settings.transport().dialling(),
+            settings.network(),
             Joining.LONGEST_ANSWER_BYTES,
             Duration.ofMillis(ANSWER_MILLIS))) {
       Deadline listened = Deadline.after(Duration.ofMillis(WaitingPort.listeningMillis(settings)));

@@ -1,35 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
-import io.kvorum.raft.internal.member.SenderFields;
 import io.kvorum.raft.internal.protocol.Addressed;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.Right;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Notices at a port that a group counts this replica as a member: its leader sends entries or
  * heartbeats, a candidate asks for a vote, or a member greets.
  */
-public final class GroupCalls implements ServerInterceptor {
+public final class GroupCalls {
 
   /**
    * One such request.
@@ -54,26 +41,10 @@ public final class GroupCalls implements ServerInterceptor {
    * Sets the one listener.
    *
    * @param isListening asked for each message
-   * @param takes returns true for a request that must not reach Ratis
+   * @param takes returns true for a request that must not reach Raft
    */
   public void listen(BooleanSupplier isListening, BiPredicate<Call, PeerIdentity> takes) {
     listener = new Listener(isListening, takes);
-  }
-
-  @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    PeerIdentity sender = PeerIdentity.of(call.getAttributes());
-    return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-      @Override
-      public void onMessage(Q message) {
-        Listener now = listener;
-        if (!now.isListening().getAsBoolean()
-            || callIn(message).filter(found -> now.takes().test(found, sender)).isEmpty()) {
-          super.onMessage(message);
-        }
-      }
-    };
   }
 
   /**
@@ -102,39 +73,15 @@ public final class GroupCalls implements ServerInterceptor {
     return !sender.isProven() || sender.may(Right.JOIN);
   }
 
-  private Optional<Call> callIn(Object message) {
-    if (message instanceof AppendEntriesRequestProto append) {
-      return call(
-          append.getServerRequest(),
-          OptionalLong.of(append.getLeaderTerm()),
-          append.getCommitInfosList().stream()
-              .map(CommitInfoProto::getServer)
-              .filter(member -> !isSelf(member.getId()))
-              .map(member -> member.getAddress()));
-    } else if (message instanceof RequestVoteRequestProto vote) {
-      return call(
-          vote.getServerRequest(),
-          OptionalLong.empty(),
-          SenderFields.address(vote.getServerRequest()));
-    }
-    return Optional.empty();
+  /** Whether calls are of interest at the moment. Asked for each message. */
+  public boolean isListening() {
+    return listener.isListening().getAsBoolean();
   }
 
-  private Optional<Call> call(
-      RaftRpcRequestProto header, OptionalLong leaderTerm, Stream<String> addresses) {
-    ByteString group = settings.raftGroup().getGroupId().toByteString();
-    if (!isSelf(header.getReplyId()) || !header.getRaftGroupId().getId().equals(group)) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new Call(
-            header.getRequestorId().toStringUtf8(),
-            SenderFields.history(header),
-            leaderTerm,
-            addresses.toList()));
-  }
-
-  private boolean isSelf(ByteString id) {
-    return id.toStringUtf8().equals(settings.self().id());
+  /** Hears a message of Raft for a replica of a group. Returns true if it must not reach Raft. */
+  public boolean takes(UUID group, String replica, Call call, PeerIdentity sender) {
+    return replica.equals(settings.self().id())
+        && group.equals(NodeSettings.idOf(settings.cluster()))
+        && listener.takes().test(call, sender);
   }
 }

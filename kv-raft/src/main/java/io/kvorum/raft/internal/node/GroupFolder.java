@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
-import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DurableFiles;

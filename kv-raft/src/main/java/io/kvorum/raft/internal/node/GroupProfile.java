@@ -30,7 +30,7 @@ public record GroupProfile(
     return new GroupProfile(
         null,
         Math.max(options.maxValueBytes(), StoreOptions.DEFAULT_MAX_VALUE_BYTES),
-        RaftSettings.SEGMENT_BYTES,
+        NodeSettings.SEGMENT_BYTES,
         true,
         "move its data directory away and start it with join(\"host:port\"), the address of a member");
   }

@@ -4,9 +4,9 @@ package io.kvorum.raft.internal.node;
 import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.member.VoteGate;
 import io.kvorum.raft.internal.member.VotingEligibility;
-import io.kvorum.raft.internal.ratis.GroupMembers;
-import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.ratis.Roster;
+import io.kvorum.raft.internal.raft.GroupMembers;
+import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 
 /**
@@ -21,7 +21,7 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
  */
 public record GroupSeat(
     RaftPort port,
-    GroupServer server,
+    RaftGroup server,
     GroupMembers members,
     PeerLinks links,
     Roster roster,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.internal.blob.BlobRepair;
 import io.kvorum.raft.internal.blob.BlobStore;
@@ -9,7 +10,6 @@ import io.kvorum.raft.internal.disk.Scrubber;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.DiskReserve;
-import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.db.BlockCache;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
@@ -32,7 +32,7 @@ public record Host(
     NodeMemory memory,
     DataDirectory directory,
     BlockCache cache,
-    RocksMvccStore privateStore,
+    CheckpointableStore privateStore,
     Scheduler scheduler,
     CallThreads threads,
     ExecutorService answerers,
@@ -52,15 +52,19 @@ public record Host(
     DataDirectory directory = opened.add(DataDirectory.open(settings));
     BlockCache cache =
         opened.add(BlockCache.of(settings.storeOptions().withMemoryBudget(memory.store())));
-    RocksMvccStore privateStore =
+    CheckpointableStore privateStore =
         opened.add(
-            RocksMvccStore.open(
-                directory.local(),
-                settings
-                    .storeOptions()
-                    // The direct family always fsyncs, and no other family writes to this store.
-                    .withFsmSyncMode(SyncMode.SYNC)
-                    .withMemoryBudget(memory.local())));
+            settings
+                .environment()
+                .store(
+                    directory.local(),
+                    settings
+                        .storeOptions()
+                        // The direct family always fsyncs, and no other family writes to this
+                        // store.
+                        .withFsmSyncMode(SyncMode.SYNC)
+                        .withMemoryBudget(memory.local()),
+                    null));
     Scheduler scheduler = opened.add(settings.scheduler().open(id));
     DiskReserve reserve = new DiskReserve(id, settings.diskReserveBytes(), settings.freeBytes());
     long halfInFlight = settings.maxBytes() / 2 / BlobStore.BLOB_BYTES;

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
@@ -169,13 +169,13 @@ public final class Joining {
     return PeerLinks.to(
         address,
         settings.profile().name() == null ? null : group(settings),
-        settings.transport().dialling(),
+        settings.network(),
         LONGEST_ANSWER_BYTES,
         settings.requestTimeout());
   }
 
   private static UUID group(NodeSettings settings) {
-    return settings.raftGroup().getGroupId().getUuid();
+    return NodeSettings.idOf(settings.cluster());
   }
 
   static void check(NodeSettings settings, String address, PeerAnswer.Members members) {

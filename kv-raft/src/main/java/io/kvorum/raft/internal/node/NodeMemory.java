@@ -30,8 +30,8 @@ public record NodeMemory(
     long inFlight, long logBuffer, long appendBuffers, long segmentCache, long local, long store) {
 
   private static final int SMALL_SHARE = 16;
-  private static final long LOWEST_SEGMENT_CACHE = 2L * RaftSettings.SEGMENT_BYTES;
-  private static final long HIGHEST_SEGMENT_CACHE = 8L * RaftSettings.SEGMENT_BYTES;
+  private static final long LOWEST_SEGMENT_CACHE = 2L * NodeSettings.SEGMENT_BYTES;
+  private static final long HIGHEST_SEGMENT_CACHE = 8L * NodeSettings.SEGMENT_BYTES;
 
   /**
    * The split of the budget in the settings.
@@ -41,7 +41,7 @@ public record NodeMemory(
   public static NodeMemory of(NodeSettings settings) {
     long budget = MemoryBudget.of(settings.storeOptions());
     int entry = settings.maxEntryBytes();
-    long logBuffer = RaftSettings.logBufferBytes(settings);
+    long logBuffer = settings.logBufferBytes();
     long appendBuffers = (settings.members().size() - 1L) * entry;
     long share = budget / SMALL_SHARE;
     long cache = Math.max(LOWEST_SEGMENT_CACHE, Math.min(share, HIGHEST_SEGMENT_CACHE));

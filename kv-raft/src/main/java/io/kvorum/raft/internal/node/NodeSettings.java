@@ -8,6 +8,7 @@ import io.kvorum.fsm.checkpoint.LogTail;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.client.WriteLimits;
 import io.kvorum.raft.internal.log.BoundedTail;
+import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.tls.Transport;
@@ -16,15 +17,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
-import org.apache.ratis.protocol.RaftGroup;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param epochMillis this host's clock
  * @param skipped by how much a test has moved the clock
  * @param scheduler serves the start; the node opens its own scheduler from this one
+ * @param environment Raft, the network and the stores
  * @param join addresses of members of a running group that takes this replica in; empty when it is
  *     one from the start
  * @param listener of the user; null: none
@@ -70,6 +71,7 @@ public record NodeSettings(
     LongSupplier epochMillis,
     SkippedTime skipped,
     Scheduler scheduler,
+    Environment environment,
     UnaryOperator<LeaderRoute> route,
     List<String> join,
     Bootstrap bootstrap,
@@ -100,6 +102,12 @@ public record NodeSettings(
   public static final int COMMAND_SLACK_BYTES = WriteLimits.COMMAND_SLACK_BYTES;
 
   private static final int ENTRY_SLACK_BYTES = 64 * 1024;
+
+  /** The size of a file of the log. The log is purged by whole files. */
+  public static final int SEGMENT_BYTES = 4 << 20;
+
+  private static final int MESSAGE_SLACK_BYTES = 1 << 20;
+  private static final Duration SHORTEST_LINK_TIMEOUT = Duration.ofSeconds(30);
 
   /** This replica with the address that it listens on. */
   public Member bound() {
@@ -168,13 +176,32 @@ public record NodeSettings(
     return node + "/" + group;
   }
 
-  /** The Raft group: its id follows from the name of the cluster. */
-  public RaftGroup raftGroup() {
-    return RaftGroup.valueOf(
-        RaftGroupId.valueOf(idOf(cluster)),
-        members.stream()
-            .map(m -> RaftPeer.newBuilder().setId(m.id()).setAddress(m.address()).build())
-            .toList());
+  /** The longest message between nodes: an entry, and what is sent with it. */
+  public int messageBytes() {
+    return maxEntryBytes() + MESSAGE_SLACK_BYTES;
+  }
+
+  /** The buffer of the log's writer, in direct memory. It holds a whole entry with its frame. */
+  public long logBufferBytes() {
+    return (long) maxEntryBytes() + ENTRY_SLACK_BYTES;
+  }
+
+  /** After this time a request without an answer ends its connection; longer than any call. */
+  Duration linkTimeout() {
+    Duration link = requestTimeout.multipliedBy(2);
+    return link.compareTo(SHORTEST_LINK_TIMEOUT) < 0 ? SHORTEST_LINK_TIMEOUT : link;
+  }
+
+  /** For connections that go out. */
+  public Network network() {
+    return environment.network(transport);
+  }
+
+  /** The address of each of the {@link #members}, by name. */
+  public Map<String, String> memberAddresses() {
+    Map<String, String> all = new LinkedHashMap<>();
+    members.forEach(member -> all.put(member.id(), member.address()));
+    return all;
   }
 
   /** The same with all members of the group that is joined. */
@@ -237,6 +264,7 @@ public record NodeSettings(
         epochMillis,
         skipped,
         scheduler,
+        environment,
         route,
         toJoin,
         Bootstrap.NAMED,
@@ -276,6 +304,7 @@ public record NodeSettings(
         epochMillis,
         skipped,
         scheduler,
+        environment,
         route,
         toJoin,
         how,

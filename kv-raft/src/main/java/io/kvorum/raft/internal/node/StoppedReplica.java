@@ -8,7 +8,7 @@ import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
 import io.kvorum.raft.internal.log.RaftLogTail;
 import io.kvorum.raft.internal.log.StoredLog;
-import io.kvorum.raft.internal.member.StoredMembers;
+import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;

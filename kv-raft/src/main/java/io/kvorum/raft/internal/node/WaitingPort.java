@@ -5,22 +5,11 @@ import io.kvorum.raft.internal.protocol.Addressed;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.rpc.RpcServer;
 import io.kvorum.raft.internal.tls.PeerIdentity;
-import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 
 /**
  * The port of a node that has no group yet. The port detects a group that counts the node as a
@@ -32,12 +21,11 @@ final class WaitingPort {
   private static final long SHORTEST_WAIT_MILLIS = 3_000;
   private static final long LONGEST_WAIT_MILLIS = 30_000;
   private static final int ELECTION_TIMEOUTS = 3;
-  private static final long CLOSE_SECONDS = 10;
 
   private final NodeSettings settings;
   private final BiConsumer<String, List<String>> onCall;
   private final Supplier<PeerAnswer> condition;
-  private final Server server;
+  private final Environment.Listening server;
 
   /**
    * Listens.
@@ -68,7 +56,7 @@ final class WaitingPort {
     return new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting");
   }
 
-  private Server open() {
+  private Environment.Listening open() {
     GroupCalls calls = new GroupCalls(settings);
     calls.listen(
         () -> true,
@@ -76,33 +64,7 @@ final class WaitingPort {
           called(call.caller(), call.addresses(), sender);
           return true;
         });
-    Member bound = settings.bound();
-    int unused = ListenAddress.probe(bound);
-    int longest = RaftSettings.messageBytes(settings);
-    NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(new InetSocketAddress(bound.host(), bound.port()))
-            .withOption(ChannelOption.SO_REUSEADDR, true)
-            .maxInboundMessageSize(longest)
-            .addService(
-                ServerServiceDefinition.builder(RaftServerProtocolServiceGrpc.SERVICE_NAME)
-                    .addMethod(
-                        RaftServerProtocolServiceGrpc.getAppendEntriesMethod(),
-                        WaitingPort::readOne)
-                    .addMethod(
-                        RaftServerProtocolServiceGrpc.getRequestVoteMethod(), WaitingPort::readOne)
-                    .build())
-            .intercept(calls);
-    RpcServer endpoint = RpcServer.of(this::answer);
-    try {
-      return settings.transport().secure(endpoint.addTo(builder), longest).build().start();
-    } catch (IOException e) {
-      throw ListenAddress.taken(bound, e);
-    }
-  }
-
-  private static <Q, A> ServerCall.Listener<Q> readOne(ServerCall<Q, A> call, Metadata headers) {
-    call.request(1);
-    return new ServerCall.Listener<>() {};
+    return settings.environment().listen(settings, calls, this::answer);
   }
 
   /* A member that has just started greets before it asks for votes. Probes come sooner than Ratis's requests. */
@@ -126,11 +88,6 @@ final class WaitingPort {
   }
 
   void close() {
-    try {
-      // A port that is still open after this fails the start as an address in use.
-      boolean unused = server.shutdownNow().awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    server.close();
   }
 }

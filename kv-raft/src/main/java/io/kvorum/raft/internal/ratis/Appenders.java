@@ -2,8 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.fsm.KvStateMachine;
-import io.kvorum.raft.internal.member.Eligibilities;
-import io.kvorum.raft.internal.member.GuardedServices;
+import io.kvorum.raft.internal.member.Gates;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -86,8 +85,8 @@ public final class Appenders implements RpcType {
    * Has a server that is built with these parameters ask for votes only as far as this allows, and
    * begin its connections so.
    */
-  public static void guard(Parameters parameters, Eligibilities eligibilities, Dialling dialling) {
-    Eligibilities unused = parameters.put(ADMISSIONS, eligibilities, Eligibilities.class);
+  public static void guard(Parameters parameters, Gates gates, Dialling dialling) {
+    Gates unused = parameters.put(ADMISSIONS, gates, Gates.class);
     Dialling unusedToo = parameters.put(DIALLING, dialling, Dialling.class);
   }
 
@@ -110,7 +109,7 @@ public final class Appenders implements RpcType {
             GrpcServicesImpl.newBuilder()
                 .setServer(server)
                 .setCustomizer(GrpcConfigKeys.Server.servicesCustomizer(parameters)),
-            parameters.getNonNull(ADMISSIONS, Eligibilities.class),
+            parameters.getNonNull(ADMISSIONS, Gates.class),
             parameters.getNonNull(DIALLING, Dialling.class),
             RaftConnections::cut);
       }
@@ -369,7 +368,7 @@ public final class Appenders implements RpcType {
     }
 
     private boolean isHeldBack() {
-      return followers.whyHeldBack(group(), getFollowerId().toString()).isPresent();
+      return followers.heldBack(group()).containsKey(getFollowerId().toString());
     }
 
     /* Whether the log goes on from what it has; Ratis would send each newcomer a checkpoint. */

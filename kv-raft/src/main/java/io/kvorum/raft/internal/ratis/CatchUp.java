@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.checkpoint.HeldCheckpoint;
-import io.kvorum.raft.internal.member.GuardedServices;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;

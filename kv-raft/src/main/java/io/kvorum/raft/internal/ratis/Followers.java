@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.Timestamp;
@@ -47,22 +48,10 @@ public final class Followers {
   private final Map<Key, Follower> followers = new ConcurrentHashMap<>();
 
   /* Learners that must not vote yet, regardless of their logs, each with the reason. */
-  private final Map<Key, String> heldBack = new ConcurrentHashMap<>();
+  private final Map<UUID, ConcurrentMap<String, String>> heldBack = new ConcurrentHashMap<>();
 
-  void holdBack(UUID group, String id) {
-    heldBack.put(new Key(group, id), "it gets the data");
-  }
-
-  void explain(UUID group, String id, String why) {
-    heldBack.replace(new Key(group, id), why);
-  }
-
-  void release(UUID group, String id) {
-    heldBack.remove(new Key(group, id));
-  }
-
-  Optional<String> whyHeldBack(UUID group, String id) {
-    return Optional.ofNullable(heldBack.get(new Key(group, id)));
+  ConcurrentMap<String, String> heldBack(UUID group) {
+    return heldBack.computeIfAbsent(group, id -> new ConcurrentHashMap<>());
   }
 
   void begin(UUID group, String id, Follower follower) {

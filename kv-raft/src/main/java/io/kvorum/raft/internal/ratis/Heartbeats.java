@@ -40,7 +40,7 @@ public final class Heartbeats implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Heartbeats.class);
 
   private final Followers followers;
-  private final Function<UUID, @Nullable GroupServer> groups;
+  private final Function<UUID, @Nullable RatisGroup> groups;
   private final BiPredicate<AppendEntriesRequestProto, PeerIdentity> guard;
   private final long periodMillis;
   private final CountDownLatch closing = new CountDownLatch(1);
@@ -52,7 +52,7 @@ public final class Heartbeats implements AutoCloseable {
    */
   public Heartbeats(
       Followers followers,
-      Function<UUID, @Nullable GroupServer> groups,
+      Function<UUID, @Nullable RatisGroup> groups,
       BiPredicate<AppendEntriesRequestProto, PeerIdentity> guard,
       long electionMinMillis) {
     this.followers = followers;
@@ -163,7 +163,7 @@ public final class Heartbeats implements AutoCloseable {
     try {
       AppendEntriesRequestProto append = AppendEntriesRequestProto.parseFrom(beat);
       ByteString id = append.getServerRequest().getRaftGroupId().getId();
-      GroupServer group = groups.apply(RaftGroupId.valueOf(id).getUuid());
+      RatisGroup group = groups.apply(RaftGroupId.valueOf(id).getUuid());
       if (group == null || append.getEntriesCount() > 0 || !guard.test(append, sender)) {
         throw new IOException("no heartbeat of a member");
       }

@@ -18,7 +18,7 @@ public final class LogClosing {
    * To be called when a server is about to be closed. Ends when the server is closed, or with the
    * timer.
    */
-  public static void hasten(GroupServer server, Scheduler scheduler) {
+  public static void hasten(RatisGroup server, Scheduler scheduler) {
     scheduler.later(
         PERIOD_NANOS,
         () -> {

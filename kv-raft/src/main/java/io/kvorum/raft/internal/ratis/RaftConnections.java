@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.member.GuardedServices;
 import io.kvorum.raft.internal.rpc.Keepalive;
 import java.io.IOException;
 import java.util.Collection;
@@ -29,7 +28,7 @@ public final class RaftConnections {
   private static final Logger LOG = LoggerFactory.getLogger(RaftConnections.class);
 
   private final GuardedServices services;
-  private final Collection<GroupServer> groups;
+  private final Collection<RatisGroup> groups;
   private final Followers followers;
   private final Map<Line, Keepalive> lines = new HashMap<>();
 
@@ -40,7 +39,7 @@ public final class RaftConnections {
    * @param groups a view of the groups of the node
    */
   public RaftConnections(
-      GuardedServices services, Collection<GroupServer> groups, Followers followers) {
+      GuardedServices services, Collection<RatisGroup> groups, Followers followers) {
     this.services = services;
     this.groups = groups;
     this.followers = followers;
@@ -49,7 +48,7 @@ public final class RaftConnections {
   /** To be called every {@link Keepalive#PERIOD_NANOS}. */
   public void look() {
     Set<String> peers = new HashSet<>(followers.byReplica().keySet()); // newcomers, too
-    groups.stream().filter(GroupServer::isAlive).forEach(group -> peers.addAll(group.others()));
+    groups.stream().filter(RatisGroup::isAlive).forEach(group -> peers.addAll(group.others()));
     lines.keySet().removeIf(line -> !peers.contains(line.peer()));
     peers.forEach(this::lookAt);
   }

@@ -3,7 +3,10 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.api.LogPosition;
 import io.kvorum.fsm.checkpoint.DiskFailure;
-import io.kvorum.raft.internal.member.RaftVoter;
+import io.kvorum.raft.internal.raft.RaftVoter;
+import io.kvorum.raft.internal.raft.RaftVoter.Vote;
+import io.kvorum.raft.internal.raft.RaftVoter.VoteRequest;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,10 +14,6 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -23,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Raft's rules for votes, on the state of a Ratis server. Thread-safe. */
-public final class RatisVoter implements RaftVoter {
+final class RatisVoter implements RaftVoter {
   /*
    * Implementation notes. Ratis's own answer to a candidate departs from Raft in ways that leave a
    * running majority without a leader. It refuses a candidate that its log does not name yet. It
@@ -37,7 +36,7 @@ public final class RatisVoter implements RaftVoter {
 
   private static final Logger LOG = LoggerFactory.getLogger(RatisVoter.class);
 
-  private final GroupServer server;
+  private final RatisGroup server;
   private final RaftServer.Division division;
   private final RatisElection election;
   private final Path directory;
@@ -51,7 +50,7 @@ public final class RatisVoter implements RaftVoter {
    *
    * @param failed told when the term cannot be stored
    */
-  public RatisVoter(GroupServer server, Consumer<Throwable> failed) throws IOException {
+  RatisVoter(RatisGroup server, Consumer<Throwable> failed) throws IOException {
     this.server = server;
     this.division = server.division();
     this.election = server.election();
@@ -149,27 +148,26 @@ public final class RatisVoter implements RaftVoter {
   }
 
   @Override
-  public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-    RequestVoteReplyProto reply = election.exclusively(() -> reply(request, decide(request)));
+  public Vote vote(VoteRequest request) throws IOException {
+    Vote reply = election.exclusively(() -> reply(request, decide(request)));
     LOG.debug(
         "{}: {} of term {} for {}: {}",
         division.getMemberId(),
-        request.getPreVote() ? "pre-vote" : "vote",
-        request.getCandidateTerm(),
-        request.getServerRequest().getRequestorId().toStringUtf8(),
-        reply.getServerReply().getSuccess() ? "granted" : "refused");
+        request.isPreVote() ? "pre-vote" : "vote",
+        request.term(),
+        request.candidate(),
+        reply.isGranted() ? "granted" : "refused");
     return reply;
   }
 
-  private boolean decide(RequestVoteRequestProto request) throws IOException {
+  private boolean decide(VoteRequest request) throws IOException {
     checkAlive();
-    RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
-    long term = request.getCandidateTerm();
+    RaftPeerId candidate = RaftPeerId.valueOf(request.candidate());
+    long term = request.term();
     TermIndex last = election.lastEntry();
-    boolean hasAll =
-        last == null || last.compareTo(TermIndex.valueOf(request.getCandidateLastEntry())) <= 0;
+    boolean hasAll = last == null || last.compareTo(lastEntryOf(request)) <= 0;
     boolean grants = false;
-    if (request.getPreVote()) {
+    if (request.isPreVote()) {
       grants = hasAll && !hasLeaderBesides(candidate);
     } else if (isOpen(term, candidate)
         // A replica that was removed must not depose the leader.
@@ -206,29 +204,19 @@ public final class RatisVoter implements RaftVoter {
   }
 
   @Override
-  public RequestVoteReplyProto refuse(RequestVoteRequestProto request) {
+  public Vote refuse(VoteRequest request) {
     return reply(request, false);
   }
 
-  /* Without the last entry: a candidate of Ratis would not count the vote of an empty log. */
-  private RequestVoteReplyProto reply(RequestVoteRequestProto request, boolean grants) {
-    RaftRpcRequestProto header = request.getServerRequest();
+  private Vote reply(VoteRequest request, boolean grants) {
     boolean isRemoved =
         !grants
-            && election.isRemoved(
-                RaftPeerId.valueOf(header.getRequestorId()),
-                TermIndex.valueOf(request.getCandidateLastEntry()));
-    return RequestVoteReplyProto.newBuilder()
-        .setServerReply(
-            RaftRpcReplyProto.newBuilder()
-                .setRequestorId(header.getRequestorId())
-                .setReplyId(division.getId().toByteString())
-                .setRaftGroupId(header.getRaftGroupId())
-                .setCallId(header.getCallId())
-                .setSuccess(grants))
-        .setTerm(durableTerm())
-        .setShouldShutdown(isRemoved)
-        .build();
+            && election.isRemoved(RaftPeerId.valueOf(request.candidate()), lastEntryOf(request));
+    return new Vote(grants, durableTerm(), isRemoved);
+  }
+
+  private static TermIndex lastEntryOf(VoteRequest request) {
+    return TermIndex.valueOf(request.lastEntry().term(), request.lastEntry().index());
   }
 
   private void checkAlive() throws IOException {

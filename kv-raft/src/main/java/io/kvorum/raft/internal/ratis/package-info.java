@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The Raft server under a node, seen through the few questions that submission and reads ask it,
- * and the clock they share; {@code AppendsInTurn} stands between that server and the other
- * replicas.
+ * Apache Ratis behind the seam of the package {@code raft}, with every workaround. {@code
+ * docs/design/ratis.md} lists what this package relies on.
  */
 @NullMarked
 package io.kvorum.raft.internal.ratis;

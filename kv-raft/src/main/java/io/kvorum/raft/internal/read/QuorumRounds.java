@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.read;
 
 import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class QuorumRounds {
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final PeerLinks peers;
   private final Scheduler scheduler;
   private final LeaderLease lease;
@@ -28,11 +28,7 @@ final class QuorumRounds {
   private volatile Set<String> lastMajority = Set.of();
 
   QuorumRounds(
-      GroupServer server,
-      PeerLinks peers,
-      Scheduler scheduler,
-      LeaderLease lease,
-      long roundNanos) {
+      RaftGroup server, PeerLinks peers, Scheduler scheduler, LeaderLease lease, long roundNanos) {
     this.server = server;
     this.peers = peers;
     this.scheduler = scheduler;

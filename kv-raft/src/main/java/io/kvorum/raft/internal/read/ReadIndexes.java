@@ -6,9 +6,9 @@ import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.ratis.Absence;
-import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Absence;
+import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.OpenCalls;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadIndexes {
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final PeerLinks peers;
   private final Scheduler scheduler;
   private final Function<String, OptionalLong> ownTerm;
@@ -45,7 +45,7 @@ public final class ReadIndexes {
    *     would refuse
    */
   public ReadIndexes(
-      GroupServer server,
+      RaftGroup server,
       PeerLinks peers,
       Scheduler scheduler,
       Function<String, OptionalLong> ownTerm) {

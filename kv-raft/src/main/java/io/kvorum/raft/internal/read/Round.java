@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.read;
 
 import io.kvorum.raft.internal.protocol.NotConfirmedException;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Voters;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;

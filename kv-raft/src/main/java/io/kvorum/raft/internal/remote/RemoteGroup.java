@@ -32,9 +32,9 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Status;
-import io.kvorum.raft.internal.ratis.Absence;
-import io.kvorum.raft.internal.ratis.GroupLevel;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Absence;
+import io.kvorum.raft.internal.raft.GroupLevel;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.rpc.PeerLinks;
@@ -65,7 +65,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.jspecify.annotations.Nullable;
 
 /** A group of which this process has no replica. Thread-safe. */
@@ -272,7 +271,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+    public CompletableFuture<Reply> propose(ProposalGate command) {
       return CompletableFuture.failedFuture(
           new NotLeaderHereException("this node has no replica of the group"));
     }

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.remote;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
-import io.kvorum.raft.internal.ratis.GroupLevel;
+import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
-import io.kvorum.raft.internal.tls.Dialling;
+import io.kvorum.raft.internal.rpc.Network;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.nio.channels.UnresolvedAddressException;
@@ -17,7 +17,7 @@ public final class TlsHint {
    * The end of the message for a first call that has failed with this error; empty if TLS is not
    * the cause.
    */
-  public static String of(Dialling dialling, Throwable error) {
+  public static String of(Network network, Throwable error) {
     boolean wasClosed = false;
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {
       if (cause instanceof ConnectException
@@ -30,7 +30,7 @@ public final class TlsHint {
               || cause instanceof StatusException
               || cause instanceof IllegalStateException; // of a call that has just been cancelled
     }
-    return wasClosed && dialling == Dialling.PLAIN
+    return wasClosed && network.isPlain()
         ? "; if it uses TLS, add --tls-cert, --tls-key and --tls-ca"
         : "";
   }

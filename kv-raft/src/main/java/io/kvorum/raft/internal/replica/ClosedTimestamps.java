@@ -14,14 +14,13 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +38,7 @@ final class ClosedTimestamps {
 
   private static final Duration ENTRY = Duration.ofSeconds(1);
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final ReplicaState state;
   private final BiFunction<Request, Deadline, CompletableFuture<Reply>> log;
   private final AtomicInteger proposals = new AtomicInteger();
@@ -57,7 +56,7 @@ final class ClosedTimestamps {
    * @param log submits an urgent request if this replica leads
    */
   ClosedTimestamps(
-      GroupServer server,
+      RaftGroup server,
       ReplicaState state,
       BiFunction<Request, Deadline, CompletableFuture<Reply>> log) {
     this.server = server;
@@ -65,10 +64,8 @@ final class ClosedTimestamps {
     this.log = log;
   }
 
-  /**
-   * As {@link GroupServer#propose}; every proposal of this replica must pass through this method.
-   */
-  CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+  /** As {@link RaftGroup#propose}; every proposal of this replica must pass through this method. */
+  CompletableFuture<Reply> propose(ProposalGate command) {
     long term = server.term();
     if (term != openTerm && !opens(term)) {
       return CompletableFuture.failedFuture(

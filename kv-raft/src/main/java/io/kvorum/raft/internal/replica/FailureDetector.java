@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.replica;
 
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Absence;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.Absence;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -34,7 +34,7 @@ final class FailureDetector {
   private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final PeerLinks links;
   private final Scheduler scheduler;
   private final long periodNanos;
@@ -53,7 +53,7 @@ final class FailureDetector {
   private String said = "";
   private long saidNanos;
 
-  FailureDetector(GroupServer server, PeerLinks links, Scheduler scheduler) {
+  FailureDetector(RaftGroup server, PeerLinks links, Scheduler scheduler) {
     this.server = server;
     this.links = links;
     this.scheduler = scheduler;

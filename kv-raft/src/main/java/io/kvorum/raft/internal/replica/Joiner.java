@@ -8,7 +8,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -34,7 +34,7 @@ final class Joiner {
   private static final Logger LOG = LoggerFactory.getLogger(Joiner.class);
   private static final long QUESTION_MILLIS = 1_000;
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final PeerLinks links;
   private final Supplier<Set<String>> others;
   private final boolean asLearner;
@@ -44,7 +44,7 @@ final class Joiner {
    * @param others names of the members, as far as this replica knows
    * @param asLearner whether it may stay a learner
    */
-  Joiner(GroupServer server, PeerLinks links, Supplier<Set<String>> others, boolean asLearner) {
+  Joiner(RaftGroup server, PeerLinks links, Supplier<Set<String>> others, boolean asLearner) {
     this.asLearner = asLearner;
     this.server = server;
     this.links = links;

@@ -8,7 +8,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.ReadIndexes;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -27,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.protocol.RaftClientReply;
 
 /** Moves leadership from one replica to another. */
 public final class Leadership {
@@ -39,12 +38,12 @@ public final class Leadership {
    * meanwhile. */
   private static final long MOST_BEHIND = 1_000;
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final PeerLinks links;
   private final ReadIndexes reads;
   private final ClosedTimestamps closed;
 
-  Leadership(GroupServer server, PeerLinks links, ReadIndexes reads, ClosedTimestamps closed) {
+  Leadership(RaftGroup server, PeerLinks links, ReadIndexes reads, ClosedTimestamps closed) {
     this.server = server;
     this.links = links;
     this.reads = reads;
@@ -216,19 +215,12 @@ public final class Leadership {
   private CompletableFuture<Void> moveNow(String to, Deadline deadline) {
     reads.handingOver();
     long millis = Math.max(1, deadline.atMost(server.electionMaxMillis()).remainingMillis());
-    return Ticker.SYSTEM
-        .orTimeout(server.transferLeadership(to, millis), 2 * millis, TimeUnit.MILLISECONDS)
-        .thenAccept(Leadership::check);
+    return Ticker.SYSTEM.orTimeout(
+        server.transferLeadership(to, millis), 2 * millis, TimeUnit.MILLISECONDS);
   }
 
   private static CompletableFuture<Void> refused(String why) {
     return CompletableFuture.failedFuture(new UnavailableException(why, null));
-  }
-
-  private static void check(RaftClientReply reply) {
-    if (!reply.isSuccess()) {
-      throw new UnavailableException(String.valueOf(reply.getException()), reply.getException());
-    }
   }
 
   /* Returns why the transfer may not have worked. */

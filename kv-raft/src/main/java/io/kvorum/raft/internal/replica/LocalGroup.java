@@ -12,13 +12,13 @@ import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupOutcomes;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.disk.StoreUse;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.watch.CommitSource;
-import io.kvorum.store.rocks.StoreFiles;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -87,7 +87,7 @@ public record LocalGroup(Replica replica) implements GroupClient {
 
   @Override
   public boolean followsClosely() {
-    GroupServer server = replica.server();
+    RaftGroup server = replica.server();
     return !server.isElected()
         && server.leader().isPresent()
         && !replica.getsData()
@@ -101,7 +101,7 @@ public record LocalGroup(Replica replica) implements GroupClient {
 
   @Override
   public long fileBytes(KeyRange keys) {
-    return StoreFiles.of(replica.state().store()).bytesOf(keys);
+    return new StoreUse(replica.state().store()).bytesOf(keys);
   }
 
   @Override

@@ -9,13 +9,13 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.blob.BlobHolders;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Conditions;
-import io.kvorum.raft.internal.ratis.GroupMembers;
-import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.ratis.MembersChange;
-import io.kvorum.raft.internal.ratis.Newcomer;
-import io.kvorum.raft.internal.ratis.Roster;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Conditions;
+import io.kvorum.raft.internal.raft.GroupMembers;
+import io.kvorum.raft.internal.raft.MembersChange;
+import io.kvorum.raft.internal.raft.Newcomer;
+import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.raft.Roster;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -34,9 +34,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
-import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,9 +43,8 @@ import org.jspecify.annotations.Nullable;
 public final class Membership {
 
   private static final Duration HAND_OVER = Duration.ofSeconds(2);
-  private static final String UNDER_WAY = "another change of the members is under way";
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final GroupMembers members;
   private final Roster roster;
   private final PeerLinks links;
@@ -70,7 +66,7 @@ public final class Membership {
    * @param ask asks any member, this one included
    */
   Membership(
-      GroupServer server,
+      RaftGroup server,
       GroupMembers members,
       Roster roster,
       PeerLinks links,
@@ -214,7 +210,8 @@ public final class Membership {
     if (addition != null && !addition.end().isDone()) {
       return addition.learner().equals(learner)
           ? addition.end()
-          : refused(UNDER_WAY + ": " + addition.learner().id() + " is being taken in");
+          : refused(
+              RaftGroup.CHANGE_UNDER_WAY + ": " + addition.learner().id() + " is being taken in");
     }
     CompletableFuture<Void> end;
     if (asLearner) {
@@ -369,21 +366,14 @@ public final class Membership {
         cause);
   }
 
-  private @Nullable Void settled(@Nullable RaftClientReply reply, @Nullable Throwable error) {
-    Throwable cause = error != null ? error : reply == null ? null : reply.getException();
-    if (cause == null) {
+  private @Nullable Void settled(@Nullable Void nothing, @Nullable Throwable error) {
+    if (error == null) {
       return null;
     }
-    cause = CompletionCause.of(cause);
+    Throwable cause = CompletionCause.of(error);
     if (cause instanceof InvalidArgumentException || cause instanceof KvException) {
       throw (RuntimeException) cause;
-    } else if (cause instanceof ReconfigurationInProgressException) {
-      throw new UnavailableException(UNDER_WAY, cause);
-    }
-    if (cause instanceof IllegalStateException
-        || cause instanceof ReconfigurationTimeoutException) {
-      // Ratis 3.3.0 keeps appenders of members that left under this leader, and stops those of a
-      // change that failed; under the next leader all is new.
+    } else if (cause instanceof RaftGroup.NeedsNewLeaderException) {
       CompletableFuture<Void> unused =
           leadership.handOver(Deadline.after(HAND_OVER)).exceptionally(e -> null);
     }

@@ -10,7 +10,7 @@ import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.ReadIndexes;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.service.Dispatcher;
@@ -29,7 +29,7 @@ record PeerHandlers(
     GroupBlobs groupBlobs) {
 
   void register(Dispatcher dispatcher) {
-    GroupServer server = replica.server();
+    RaftGroup server = replica.server();
     Membership membership = replica.membership();
     dispatcher.on(PeerRequest.Submit.class, this::submit);
     dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);

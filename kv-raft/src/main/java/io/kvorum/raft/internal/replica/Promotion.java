@@ -5,9 +5,9 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.health.CaughtUp;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.ratis.Newcomer;
-import io.kvorum.raft.internal.ratis.Roster;
+import io.kvorum.raft.internal.raft.Newcomer;
+import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 record Promotion(
     Newcomer learner,
     PeerLinks link,
-    GroupServer server,
+    RaftGroup server,
     Roster roster,
     Scheduler scheduler,
     CompletableFuture<?> change) {

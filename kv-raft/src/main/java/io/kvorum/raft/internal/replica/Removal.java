@@ -5,7 +5,7 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +31,7 @@ final class Removal {
     }
   }
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final String wayBack;
   private final BooleanSupplier remembers;
   private final Supplier<Set<String>> others;
@@ -46,7 +46,7 @@ final class Removal {
    * @param failed called when this replica must stop
    */
   Removal(
-      GroupServer server,
+      RaftGroup server,
       String wayBack,
       BooleanSupplier remembers,
       Supplier<Set<String>> others,

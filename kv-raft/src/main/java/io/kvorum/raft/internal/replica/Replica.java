@@ -21,6 +21,7 @@ import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.LargeReads;
 import io.kvorum.raft.internal.client.Relocation;
 import io.kvorum.raft.internal.client.SingleGroup;
+import io.kvorum.raft.internal.disk.StoreUse;
 import io.kvorum.raft.internal.health.Callbacks;
 import io.kvorum.raft.internal.health.CaughtUp;
 import io.kvorum.raft.internal.health.DiskUse;
@@ -41,11 +42,10 @@ import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Absence;
-import io.kvorum.raft.internal.ratis.FirstCommand;
-import io.kvorum.raft.internal.ratis.GroupLevel;
-import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.ratis.LogClosing;
+import io.kvorum.raft.internal.raft.Absence;
+import io.kvorum.raft.internal.raft.FirstCommand;
+import io.kvorum.raft.internal.raft.GroupLevel;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.ForkCheck;
 import io.kvorum.raft.internal.read.ReadIndexes;
 import io.kvorum.raft.internal.read.ReadTimestamps;
@@ -68,7 +68,6 @@ import io.kvorum.raft.internal.watch.Watches;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.store.MemoryBudget;
-import io.kvorum.store.rocks.StoreFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,7 +100,7 @@ public final class Replica {
   private static final long SUBSCRIBER_SECONDS = 10;
 
   private final ReplicaState state;
-  private final GroupServer server;
+  private final RaftGroup server;
   private final Submitter submitter;
   private final ReadIndexes reads;
   private final ReadTimestamps readTimestamps;
@@ -194,7 +193,7 @@ public final class Replica {
         new Submitter(
             settings.route().apply(LeaderRoute.of(server, log::propose, links)),
             scheduler,
-            new ReserveGate(host.reserve(), StoreFiles.of(state.store())::bytesOf),
+            new ReserveGate(host.reserve(), new StoreUse(state.store())::bytesOf),
             settings.maxRequests(),
             settings.maxBytes(),
             settings.maxCommandBytes(),
@@ -315,7 +314,7 @@ public final class Replica {
     BackupSource backupSource =
         new BackupSource(
             state.machine(),
-            server.log(),
+            server,
             state.store(),
             state.applied()::last,
             () -> health.ready().isYes(),
@@ -362,15 +361,15 @@ public final class Replica {
         () ->
             new NodeStatistics.Memory(
                 MemoryBudget.of(host.settings().storeOptions()),
-                state.store().memoryBytes(),
+                new StoreUse(state.store()).memoryBytes(),
                 host.memory().store(),
-                host.privateStore().memoryBytes(),
+                new StoreUse(host.privateStore()).memoryBytes(),
                 host.memory().local()),
         new DiskUse(
             log,
             log.resolveSibling("sm"),
             host.directory().parts(),
-            () -> state.store().fileBytes(),
+            new StoreUse(state.store())::fileBytes,
             host.reserve()),
         host.settings().transport()::expires);
   }
@@ -434,8 +433,7 @@ public final class Replica {
       removal.begin(scheduler);
     }
     maintenance.start();
-    disk.fitness().start(scheduler);
-    disk.files().start(scheduler);
+    disk.start(scheduler);
     host.keeper().add(host.settings().cluster(), parts);
     level.start();
     new FailureDetector(server, links, scheduler).start();
@@ -472,7 +470,7 @@ public final class Replica {
   private CompletableFuture<?> raiseLevel(int to) {
     Request raise =
         to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)
-            ? new Request.BeginHistory(UUID.randomUUID(), 0, FirstCommand.time(server.log()))
+            ? new Request.BeginHistory(UUID.randomUUID(), 0, FirstCommand.time(server))
             : new Request.RaiseLevel(to);
     return submitter.submit(Commands.of(raise), Deadline.after(LEVEL_TIMEOUT));
   }
@@ -610,7 +608,7 @@ public final class Replica {
     return state;
   }
 
-  public GroupServer server() {
+  public RaftGroup server() {
     return server;
   }
 
@@ -675,7 +673,7 @@ public final class Replica {
     settle();
     links.close(); // first: a thread may wait for an answer
     endThreads();
-    LogClosing.hasten(server, scheduler);
+
     CompletableFuture<?> end = stop.begin();
     boolean hasEnded = Waiting.untilDone(end, SERVER_SECONDS);
     awaitSubscribers();
@@ -752,7 +750,7 @@ public final class Replica {
     lookup.close();
     eligibilityCheck.close();
     maintenance.close();
-    disk.files().close();
+    disk.close();
     readCalls.close();
     operatorCalls.close();
   }

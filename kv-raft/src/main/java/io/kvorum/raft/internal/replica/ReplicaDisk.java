@@ -8,62 +8,88 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.disk.FileUpkeep;
 import io.kvorum.raft.internal.disk.Fitness;
 import io.kvorum.raft.internal.disk.StoreRepair;
+import io.kvorum.raft.internal.disk.StoreUse;
 import io.kvorum.raft.internal.member.VotingEligibility;
 import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.Submitter;
 import io.kvorum.store.rocks.RocksMvccStore;
-import io.kvorum.store.rocks.StoreFiles;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
-/** Connects the care for a replica's disk with its group. */
-record ReplicaDisk(Fitness fitness, FileUpkeep files) {
+/**
+ * Connects the care for a replica's disk with its group.
+ *
+ * @param files null for a store without table files
+ */
+record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
 
   private static final Duration ENTRY_TIMEOUT = Duration.ofSeconds(10);
 
   static ReplicaDisk of(
       Host host, ReplicaState state, GroupSeat seat, Submitter submitter, Leadership leadership) {
-    GroupServer server = seat.server();
-    StoreOptions options = host.settings().storeOptions().withMemoryBudget(host.memory().store());
-    StoreRepair repair =
-        new StoreRepair(
-            state.store(),
-            state.machine().checkpointer(),
-            server,
-            host.reserve(),
-            host.directory().log(host.settings()).resolveSibling("repair"),
-            other -> new RemoteReplica(other, seat.links()).checkpoint(),
-            directory -> RocksMvccStore.open(directory, options, host.cache()));
-    FileUpkeep files = new FileUpkeep(repair, host.scrubber(), () -> advance(state, submitter));
+    RaftGroup server = seat.server();
+    FileUpkeep files =
+        state.store() instanceof RocksMvccStore rocks
+            ? new FileUpkeep(
+                repair(host, state, seat, rocks), host.scrubber(), () -> advance(state, submitter))
+            : null;
     return new ReplicaDisk(
         new Fitness(
             new Peers(server, leadership, seat.eligibility()),
             server.electionMaxMillis(),
             host.reserve(),
-            files::damage,
+            files == null ? Optional::empty : files::damage,
             List.of(() -> logWrite(state, server), () -> storeWrite(state))),
         files);
   }
 
-  private static long logWrite(ReplicaState state, GroupServer server) {
+  private static StoreRepair repair(
+      Host host, ReplicaState state, GroupSeat seat, RocksMvccStore store) {
+    StoreOptions options = host.settings().storeOptions().withMemoryBudget(host.memory().store());
+    return new StoreRepair(
+        store,
+        state.machine().checkpointer(),
+        seat.server(),
+        host.reserve(),
+        host.directory().log(host.settings()).resolveSibling("repair"),
+        other -> new RemoteReplica(other, seat.links()).checkpoint(),
+        directory -> RocksMvccStore.open(directory, options, host.cache()));
+  }
+
+  void start(Scheduler scheduler) {
+    fitness.start(scheduler);
+    if (files != null) {
+      files.start(scheduler);
+    }
+  }
+
+  void close() {
+    if (files != null) {
+      files.close();
+    }
+  }
+
+  private static long logWrite(ReplicaState state, RaftGroup server) {
     long next = server.fsyncedIndex() + 1;
     boolean unsynced = server.isAlive() && next <= server.lastIndex(); // a closed log throws
     return unsynced && !state.machine().holdsLogBack() ? next : ~next;
   }
 
   private static long storeWrite(ReplicaState state) {
-    long steps = StoreFiles.of(state.store()).writeSteps();
+    long steps = new StoreUse(state.store()).writeSteps();
     return steps % 2 != 0 ? steps : ~steps;
   }
 
@@ -78,7 +104,7 @@ record ReplicaDisk(Fitness fitness, FileUpkeep files) {
             UnavailableException::new);
   }
 
-  private record Peers(GroupServer server, Leadership leadership, VotingEligibility eligibility)
+  private record Peers(RaftGroup server, Leadership leadership, VotingEligibility eligibility)
       implements Fitness.Group {
     @Override
     public String self() {

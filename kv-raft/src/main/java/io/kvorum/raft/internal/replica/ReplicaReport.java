@@ -5,8 +5,8 @@ import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.health.Health;
 import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.ratis.GroupLevel;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.GroupLevel;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -17,7 +17,7 @@ import java.util.Objects;
 record ReplicaReport(
     Host host,
     ReplicaState state,
-    GroupServer server,
+    RaftGroup server,
     Membership membership,
     Health health,
     GroupLevel level) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.replica;
 
+import io.kvorum.api.CheckpointableStore;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.raft.internal.clock.GroupClock;
@@ -16,11 +17,9 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.tls.PeerIdentity;
-import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.statemachine.StateMachine;
 
 /**
  * The applied state of a replica, and its listeners. This state exists before the Raft server,
@@ -30,7 +29,7 @@ import org.apache.ratis.statemachine.StateMachine;
  * @param observation receives timings and counts
  */
 public record ReplicaState(
-    RocksMvccStore store,
+    CheckpointableStore store,
     KvStateMachine machine,
     AppliedWaiters applied,
     GroupClock clock,
@@ -45,12 +44,14 @@ public record ReplicaState(
    */
   public static ReplicaState open(Host host, Opened opened) throws IOException {
     NodeSettings settings = host.settings();
-    RocksMvccStore store =
+    CheckpointableStore store =
         opened.add(
-            RocksMvccStore.open(
-                host.directory().store(),
-                settings.storeOptions().withMemoryBudget(host.memory().store()),
-                host.cache()));
+            settings
+                .environment()
+                .store(
+                    host.directory().store(),
+                    settings.storeOptions().withMemoryBudget(host.memory().store()),
+                    host.cache()));
     ReplicaIdentity identity = host.directory().identity();
     identity.noteHistory(store);
     Path logDir = host.directory().log(settings);
@@ -94,18 +95,13 @@ public record ReplicaState(
   }
 
   @Override
-  public StateMachine stateMachine() {
+  public KvStateMachine stateMachine() {
     return machine;
   }
 
   @Override
   public CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender) {
     return events.answer(request, sender);
-  }
-
-  @Override
-  public void beforePart(String copy, long bytes, boolean last) {
-    machine.beforePart(copy, bytes, last);
   }
 
   @Override

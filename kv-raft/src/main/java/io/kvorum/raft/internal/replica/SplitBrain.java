@@ -11,7 +11,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.node.Bootstrap;
 import io.kvorum.raft.internal.node.GroupCalls;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -34,7 +34,7 @@ public record SplitBrain(
 
   /** Starts to watch the calls; call once. */
   public void watch(GroupCalls calls) {
-    GroupServer server = replica.server();
+    RaftGroup server = replica.server();
     if (bootstrap == Bootstrap.LONE && !holdsWrites(replica.state().store())) {
       replica.kv().prepareRedirect();
     }

@@ -7,7 +7,7 @@ import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Set;
@@ -32,7 +32,7 @@ final class Standby {
 
   private final NodeSettings settings;
   private final GroupSeat seat;
-  private final GroupServer server;
+  private final RaftGroup server;
   private final AtomicBoolean asking = new AtomicBoolean();
 
   Standby(NodeSettings settings, GroupSeat seat) {

@@ -13,7 +13,7 @@ import io.kvorum.raft.internal.client.BarrierCalls;
 import io.kvorum.raft.internal.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -45,7 +45,7 @@ public final class WriteBarrier {
   /** How long one step may take. */
   private static final Duration STEP = Duration.ofSeconds(2);
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final Submitter submitter;
   private final CheckpointableStore store;
   private final AppliedWaiters applied;
@@ -74,7 +74,7 @@ public final class WriteBarrier {
   private long nextFrom = Ticker.SYSTEM.nanos();
 
   WriteBarrier(
-      GroupServer server,
+      RaftGroup server,
       Submitter submitter,
       CheckpointableStore store,
       AppliedWaiters applied,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.rpc;
 
-import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.legacy.LegacyClient;
 import io.kvorum.raft.internal.protocol.Addressed;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
@@ -9,7 +8,6 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Wire;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.tls.Dialling;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -25,15 +23,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLHandshakeException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.CallOptions;
-import org.apache.ratis.thirdparty.io.grpc.Context;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.netty.channel.ConnectTimeoutException;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +53,7 @@ final class PeerLink {
   private final String peer;
   private final String address;
   private final String host;
-  private final Dialling dialling;
+  private final Network network;
   private final int longestMessage;
   private final long timeoutMillis;
   private final PeerRequest probe;
@@ -84,84 +77,35 @@ final class PeerLink {
   PeerLink(
       String peer,
       String address,
-      Dialling dialling,
+      Network network,
       int longestMessage,
       long timeoutMillis,
       PeerRequest probe,
-      long silenceMillis,
-      Ticker ticker) {
+      long silenceMillis) {
     this.peer = peer;
     this.address = address;
     this.host = address.substring(0, address.lastIndexOf(':'));
-    this.dialling = dialling;
+    this.network = network;
     this.longestMessage = longestMessage;
     this.timeoutMillis = timeoutMillis;
     this.probe = probe;
     this.silenceMillis = silenceMillis;
-    this.ticker = ticker;
+    this.ticker = network.ticker();
   }
 
   /* Compared by identity. */
   private final class Connection {
-    final @Nullable SslContext tls = dialling.to(address);
-    final ManagedChannel channel = PeerLinks.dial(address, longestMessage, tls);
-    final PeerStream quick;
-    final PeerStream work;
-    private @Nullable PeerStream bulk; // guarded by this; version 0.1 does not know it
-    private @Nullable PeerStream leases; // guarded by this
+    final Network.Connection line = network.dial(address, longestMessage, end -> failed(this, end));
     final AtomicInteger owed = new AtomicInteger();
     final AtomicBoolean probed = new AtomicBoolean();
     volatile boolean isLegacy; // the peer has answered in version 1
     volatile long heardNanos; // of an answer, or when the first one became due
 
-    Connection() {
-      // The network's own thread handles the answers of the quick stream.
-      quick = open(PeerProtocol.QUICK, CallOptions.DEFAULT.withExecutor(Runnable::run));
-      work = open(PeerProtocol.WORK);
-    }
-
-    private PeerStream open(MethodDescriptor<Envelope, Envelope> method) {
-      return open(method, CallOptions.DEFAULT);
-    }
-
-    /* gRPC would end the stream with the incoming call on whose thread it was opened. */
-    private PeerStream open(MethodDescriptor<Envelope, Envelope> method, CallOptions options) {
-      Context ofCaller = Context.ROOT.attach();
-      try {
-        return new PeerStream(
-            dialling.calls(channel).newCall(method, options), end -> failed(this, end));
-      } finally {
-        Context.ROOT.detach(ofCaller);
-      }
-    }
-
     CompletableFuture<ByteString> ask(PeerRequest request, ByteString encoded) {
       if (owed.getAndIncrement() == 0) {
         heardNanos = ticker.nanos();
       }
-      return streamFor(request).ask(encoded);
-    }
-
-    private PeerStream streamFor(PeerRequest request) {
-      MethodDescriptor<Envelope, Envelope> method = PeerProtocol.methodFor(request);
-      if (method == PeerProtocol.BULK) {
-        return bulk();
-      } else if (request instanceof PeerRequest.Submit submit
-          && Commands.isLease(submit.command())) {
-        return leases();
-      }
-      return method == PeerProtocol.QUICK ? quick : work;
-    }
-
-    private synchronized PeerStream bulk() {
-      bulk = bulk == null ? open(PeerProtocol.BULK) : bulk;
-      return bulk;
-    }
-
-    /* In a stream of their own, renewals do not wait behind thousands of forwarded writes. */
-    private synchronized PeerStream leases() {
-      leases = leases == null ? open(PeerProtocol.WORK) : leases;
-      return leases;
+      return line.ask(request, encoded);
     }
 
     void answered() {
@@ -172,20 +116,6 @@ final class PeerLink {
     boolean isSilent() {
       return owed.get() > 0
           && ticker.nanos() - heardNanos > TimeUnit.MILLISECONDS.toNanos(silenceMillis / 4);
-    }
-
-    void close(Throwable why) {
-      quick.end(why);
-      work.end(why);
-      synchronized (this) {
-        if (bulk != null) {
-          bulk.end(why);
-        }
-        if (leases != null) {
-          leases.end(why);
-        }
-      }
-      channel.shutdownNow(); // last: it ends them with a reason of its own
     }
   }
 
@@ -282,7 +212,7 @@ final class PeerLink {
       current = null;
     }
     if (last != null) {
-      last.close(new IOException(why));
+      last.line.close(new IOException(why));
     }
   }
 
@@ -352,8 +282,7 @@ final class PeerLink {
       retryAtNanos = ticker.nanos() + PAUSE_NANOS;
       trouble = reason(cause);
     }
-    dialling.ended(address, connection.tls != null, cause);
-    connection.close(cause);
+    connection.line.fail(cause);
   }
 
   private static boolean hadNoConnection(Throwable error) {

@@ -3,8 +3,6 @@ package io.kvorum.raft.internal.rpc;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.tls.Dialling;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -15,21 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.ratis.protocol.RaftGroup;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Connections to the other replicas of a group, one to each, made when they are first used. The
  * groups of a node share them.
  */
-public final class PeerLinks implements AutoCloseable {
+public final class PeerLinks implements Peers, AutoCloseable {
 
-  private static final int CONNECT_MILLIS = 3_000;
   private static final long SILENCE_MILLIS = 4_000;
   private static final Duration SHORT = Duration.ofSeconds(10);
 
@@ -43,11 +34,10 @@ public final class PeerLinks implements AutoCloseable {
   private volatile Supplier<@Nullable UUID> history = () -> null;
   private final String self;
   private final Supplier<? extends Map<String, String>> members;
-  private final Dialling dialling;
+  private final Network network;
   private final int longestMessage;
   private final Duration timeout;
   private final long silenceMillis;
-  private final Ticker ticker;
 
   /**
    * Connections that notice within {@value #SILENCE_MILLIS} ms, plus a quarter of that, when they
@@ -55,46 +45,44 @@ public final class PeerLinks implements AutoCloseable {
    *
    * @param self this replica, which gets no connection
    * @param members returns the address of each member that the group has added since, by name
-   * @param dialling how connections begin
+   * @param first the address of each member that the settings name
    * @param longestMessage of an answer, in bytes
    * @param timeout after which a request that has no answer ends its connection
    */
   public PeerLinks(
       String self,
-      RaftGroup group,
+      Map<String, String> first,
       Supplier<? extends Map<String, String>> members,
-      Dialling dialling,
+      Network network,
       int longestMessage,
       Duration timeout) {
-    this(self, group, members, dialling, longestMessage, timeout, SILENCE_MILLIS, Ticker.SYSTEM);
+    this(self, first, members, network, longestMessage, timeout, SILENCE_MILLIS);
   }
 
   PeerLinks(
       String self,
-      RaftGroup group,
+      Map<String, String> first,
       Supplier<? extends Map<String, String>> members,
-      Dialling dialling,
+      Network network,
       int longestMessage,
       Duration timeout,
-      long silenceMillis,
-      Ticker ticker) {
+      long silenceMillis) {
     this(
         self,
         null,
         false,
         new ConcurrentHashMap<>(),
         members,
-        dialling,
+        network,
         longestMessage,
         timeout,
-        silenceMillis,
-        ticker);
-    for (RaftPeer peer : group.getPeers()) {
-      String id = peer.getId().toString();
-      if (!id.equals(self)) {
-        links.put(id, link(id, peer.getAddress()));
-      }
-    }
+        silenceMillis);
+    first.forEach(
+        (id, address) -> {
+          if (!id.equals(self)) {
+            links.put(id, link(id, address));
+          }
+        });
   }
 
   private PeerLinks(
@@ -103,55 +91,48 @@ public final class PeerLinks implements AutoCloseable {
       boolean borrowed,
       Map<String, PeerLink> shared,
       Supplier<? extends Map<String, String>> members,
-      Dialling dialling,
+      Network network,
       int longestMessage,
       Duration timeout,
-      long silenceMillis,
-      Ticker ticker) {
+      long silenceMillis) {
     this.self = self;
     this.group = group;
     this.borrowed = borrowed;
     this.shared = shared;
     this.members = members;
-    this.dialling = dialling;
+    this.network = network;
     this.longestMessage = longestMessage;
     this.timeout = timeout;
     this.silenceMillis = silenceMillis;
-    this.ticker = ticker;
   }
 
   /**
    * A connection to one replica of which nothing but the address is known; the address also serves
    * as the name.
    */
-  public static PeerLinks to(String address, Dialling dialling, int longestMessage) {
-    return to(address, dialling, longestMessage, SHORT);
+  public static PeerLinks to(String address, Network network, int longestMessage) {
+    return to(address, network, longestMessage, SHORT);
   }
 
   /** A connection to one address, with a timeout for requests. */
   public static PeerLinks to(
-      String address, Dialling dialling, int longestMessage, Duration timeout) {
-    return to(address, null, dialling, longestMessage, timeout);
+      String address, Network network, int longestMessage, Duration timeout) {
+    return to(address, null, network, longestMessage, timeout);
   }
 
   /** A connection to any group of the node at an address; null: its first group. */
   public static PeerLinks to(
-      String address,
-      @Nullable UUID group,
-      Dialling dialling,
-      int longestMessage,
-      Duration timeout) {
+      String address, @Nullable UUID group, Network network, int longestMessage, Duration timeout) {
     return new PeerLinks(
         "",
         group,
         false,
         new ConcurrentHashMap<>(),
         () -> Map.of(address, address),
-        dialling,
+        network,
         longestMessage,
         timeout,
-        SILENCE_MILLIS,
-        Ticker.SYSTEM);
+        SILENCE_MILLIS);
   }
 
   /**
@@ -161,7 +142,7 @@ public final class PeerLinks implements AutoCloseable {
    */
   public static PeerLinks ofClient(
       Supplier<? extends Map<String, String>> nodes,
-      Dialling dialling,
+      Network network,
       int longestMessage,
       Duration timeout) {
     return new PeerLinks(
@@ -170,11 +151,10 @@ public final class PeerLinks implements AutoCloseable {
         false,
         new ConcurrentHashMap<>(),
         nodes,
-        dialling,
+        network,
         longestMessage,
         timeout,
-        SILENCE_MILLIS,
-        Ticker.SYSTEM);
+        SILENCE_MILLIS);
   }
 
   /** The same connections for another group of this node. Closing the result leaves them open. */
@@ -182,16 +162,7 @@ public final class PeerLinks implements AutoCloseable {
       @Nullable UUID other, Supplier<? extends Map<String, String>> itsMembers) {
     PeerLinks ofGroup =
         new PeerLinks(
-            self,
-            other,
-            true,
-            shared,
-            itsMembers,
-            dialling,
-            longestMessage,
-            timeout,
-            silenceMillis,
-            ticker);
+            self, other, true, shared, itsMembers, network, longestMessage, timeout, silenceMillis);
     ofGroup.speakFor(history);
     return ofGroup;
   }
@@ -205,7 +176,7 @@ public final class PeerLinks implements AutoCloseable {
    * A connection with the same security as these, to a replica of this group that is no member yet.
    */
   public PeerLinks beyond(String address) {
-    return to(address, group, dialling, longestMessage, SHORT);
+    return to(address, group, network, longestMessage, SHORT);
   }
 
   private PeerLink link(String peer, String address) {
@@ -220,38 +191,18 @@ public final class PeerLinks implements AutoCloseable {
                         : new PeerLink(
                             peer,
                             address,
-                            dialling,
+                            network,
                             longestMessage,
                             timeout.toMillis(),
                             // Under TLS only a member may ask for the term.
                             self.isEmpty()
                                 ? new PeerRequest.Clock()
                                 : new PeerRequest.TermProbe(self),
-                            silenceMillis,
-                            ticker));
+                            silenceMillis));
     return link[0];
   }
 
-  /**
-   * A connection to a replica; it is made when it is first used.
-   *
-   * @param longestMessage of an answer, in bytes
-   * @param tls null for plain text
-   */
-  public static ManagedChannel dial(String address, int longestMessage, @Nullable SslContext tls) {
-    return Dialling.begin(NettyChannelBuilder.forTarget(HostNames.target(address)), tls)
-        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-        .proxyDetector(target -> null) // no web proxy of the environment
-        .maxInboundMessageSize(longestMessage)
-        .build();
-  }
-
-  /**
-   * Asks a peer, by its name, or by its address before the group is known. The future fails with
-   * {@link NeverSentException} when the peer has certainly not seen the request, with another
-   * exception when the peer may have. The future may stay open until the timeout of the connection,
-   * so the caller keeps a deadline.
-   */
+  @Override
   public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
     if (closed) { // also where there was no connection yet
       return CompletableFuture.failedFuture(new NeverSentException(CLOSING, null));
@@ -290,7 +241,7 @@ public final class PeerLinks implements AutoCloseable {
    * called every now and then.
    */
   public void look() {
-    dialling.look();
+    network.poll();
     members.get().forEach(this::follow);
     // Also the links that only groups without a replica on this node use.
     Stream.concat(links.values().stream(), shared.values().stream())

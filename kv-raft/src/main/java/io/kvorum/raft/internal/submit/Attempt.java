@@ -10,14 +10,13 @@ import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.observe.EntryTimes;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
-import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,10 +109,9 @@ final class Attempt implements ProposalBatcher.Member {
   @Override
   public void refused(@Nullable Throwable why) {
     String text = String.valueOf(why);
-    if (why instanceof ResourceUnavailableException) {
-      text = String.valueOf(why.getMessage());
-      owner.refused(this, new OverloadedException(text, Duration.ofMillis(50)), text);
-    } else if (why instanceof StateMachineException && why.getCause() != null) {
+    if (why instanceof OverloadedException overloaded) {
+      owner.refused(this, overloaded, String.valueOf(why.getMessage()));
+    } else if (why instanceof RaftGroup.CommandRefusedException && why.getCause() != null) {
       owner.refused(this, refusal(why.getCause()), text);
     } else {
       owner.refused(this, null, text);

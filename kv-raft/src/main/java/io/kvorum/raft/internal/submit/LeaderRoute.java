@@ -2,16 +2,16 @@
 package io.kvorum.raft.internal.submit;
 
 import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Absence;
-import io.kvorum.raft.internal.ratis.GroupServer;
+import io.kvorum.raft.internal.raft.Absence;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.apache.ratis.protocol.RaftClientReply;
 
 /** The ways into the log, as a replica has them. Any thread; no method blocks or throws. */
 public interface LeaderRoute {
@@ -25,8 +25,8 @@ public interface LeaderRoute {
   /** Whether this replica has been elected, ready or not. */
   boolean isElected();
 
-  /** See {@link GroupServer#propose}. */
-  CompletableFuture<RaftClientReply> propose(ProposalGate command);
+  /** See {@link RaftGroup#propose}. */
+  CompletableFuture<Reply> propose(ProposalGate command);
 
   /** See {@link PeerLinks#ask}. */
   CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request);
@@ -46,9 +46,7 @@ public interface LeaderRoute {
 
   /** The replica's own Raft server, the way into its log, and its connections to the others. */
   static LeaderRoute of(
-      GroupServer server,
-      Function<ProposalGate, CompletableFuture<RaftClientReply>> log,
-      PeerLinks peers) {
+      RaftGroup server, Function<ProposalGate, CompletableFuture<Reply>> log, PeerLinks peers) {
     return new LeaderRoute() {
       @Override
       public String self() {
@@ -66,7 +64,7 @@ public interface LeaderRoute {
       }
 
       @Override
-      public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+      public CompletableFuture<Reply> propose(ProposalGate command) {
         return log.apply(command);
       }
 

@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.submit;
 
 import io.kvorum.fsm.ProposalGate;
-import io.kvorum.fsm.apply.AppliedReply;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Pacing;
@@ -18,8 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +68,7 @@ final class ProposalBatcher {
    */
   static final int GROUP_BYTES = 1_000_000;
 
-  private final Function<ProposalGate, CompletableFuture<RaftClientReply>> proposer;
+  private final Function<ProposalGate, CompletableFuture<Reply>> proposer;
   private final Scheduler scheduler;
   private final int maxBytes;
   private final Consumer<EntryTimes> observer;
@@ -97,7 +95,7 @@ final class ProposalBatcher {
    * @param observer is called with the times of each entry that was applied
    */
   ProposalBatcher(
-      Function<ProposalGate, CompletableFuture<RaftClientReply>> proposer,
+      Function<ProposalGate, CompletableFuture<Reply>> proposer,
       Scheduler scheduler,
       int maxBytes,
       Consumer<EntryTimes> observer) {
@@ -318,10 +316,10 @@ final class ProposalBatcher {
       List<Member> group,
       GatedCommand proposal,
       long began,
-      @Nullable RaftClientReply reply,
+      @Nullable Reply reply,
       @Nullable Throwable error) {
-    Throwable trouble = reply == null ? unwrap(error) : reply.getException();
-    if (reply != null && reply.isSuccess()) {
+    Throwable trouble = unwrap(error);
+    if (reply != null) {
       EntryTimes times = proposal.times(group.get(0).begun());
       succeeded(began, times);
       CallThreads.together(() -> answer(group, reply, times));
@@ -330,7 +328,7 @@ final class ProposalBatcher {
       }
     } else if (proposal.passed()) {
       group.forEach(member -> member.lost(trouble));
-    } else if (trouble instanceof StateMachineException && group.size() > 1) {
+    } else if (trouble instanceof RaftGroup.CommandRefusedException && group.size() > 1) {
       // The state machine refuses one of the commands; the others must not fail with it.
       synchronized (this) {
         outstanding += group.size();
@@ -342,15 +340,7 @@ final class ProposalBatcher {
     }
   }
 
-  private static void answer(
-      List<Member> group, RaftClientReply answer, @Nullable EntryTimes times) {
-    Reply reply;
-    try {
-      reply = ((AppliedReply) answer.getMessage()).reply();
-    } catch (RuntimeException e) {
-      group.forEach(member -> member.lost(e));
-      return;
-    }
+  private static void answer(List<Member> group, Reply reply, @Nullable EntryTimes times) {
     if (group.size() == 1) {
       group.get(0).applied(reply, times);
       return;

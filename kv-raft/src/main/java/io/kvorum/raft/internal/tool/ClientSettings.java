@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tool;
 
+import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tls.Dialling;
 import java.time.Duration;
 import java.util.List;
 
@@ -20,7 +20,7 @@ import java.util.List;
 public record ClientSettings(
     List<String> seeds,
     String cluster,
-    Dialling dialling,
+    Network network,
     Duration timeout,
     int valueBytes,
     int requests,

@@ -19,6 +19,7 @@ import io.kvorum.raft.internal.remote.KnownCluster;
 import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.remote.TlsHint;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.HostNames;
 import io.kvorum.raft.internal.rpc.Keepalive;
 import io.kvorum.raft.internal.rpc.PeerLinks;
@@ -166,7 +167,7 @@ public final class RemoteCluster implements AutoCloseable {
     Scheduler scheduler = settings.scheduler().open(id);
     PeerLinks links =
         PeerLinks.ofClient(
-            Map::of, settings.dialling(), LONGEST_ANSWER_BYTES, RemoteReplica.TIMEOUT);
+            Map::of, settings.network(), LONGEST_ANSWER_BYTES, RemoteReplica.TIMEOUT);
     scheduler.every(Keepalive.PERIOD_NANOS, links::look);
     return new Start(id, settings, scheduler, links, null);
   }
@@ -177,7 +178,7 @@ public final class RemoteCluster implements AutoCloseable {
             new ClientSettings(
                 seeds,
                 report.getOrDefault("cluster", ""),
-                dialling,
+                new GrpcNetwork(dialling),
                 timeout,
                 Optional.ofNullable(report.get("max_value_bytes")) // release 0.2 does not tell it
                     .map(Integer::parseInt)
@@ -204,7 +205,7 @@ public final class RemoteCluster implements AutoCloseable {
         long asked = start.scheduler().ticker().nanos();
         return new Contact(address, new RemoteReplica(address, start.links()).status(), asked);
       } catch (UnavailableException e) {
-        silent.add(e.getMessage() + TlsHint.of(start.settings().dialling(), e));
+        silent.add(e.getMessage() + TlsHint.of(start.settings().network(), e));
       }
     }
     throw new UnavailableException(String.join("; ", silent), null);

@@ -7,13 +7,15 @@ import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.ratis.Conditions;
-import io.kvorum.raft.internal.ratis.MembersChange;
+import io.kvorum.raft.internal.raft.Conditions;
+import io.kvorum.raft.internal.raft.MembersChange;
 import io.kvorum.raft.internal.remote.LeaderCache;
 import io.kvorum.raft.internal.remote.LeaderCache.Told;
 import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.remote.TlsHint;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.HostNames;
+import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -49,7 +51,7 @@ public final class RunningGroup implements AutoCloseable {
 
   private final List<String> addresses;
   private final Duration timeout;
-  private final Dialling dialling;
+  private final Network network;
   private final @Nullable String name;
   private final View first;
   private @Nullable View further; // guarded by this
@@ -79,7 +81,7 @@ public final class RunningGroup implements AutoCloseable {
     this.addresses = addresses.stream().map(String::trim).toList();
     this.addresses.forEach(HostNames::check);
     this.timeout = timeout;
-    this.dialling = dialling;
+    this.network = new GrpcNetwork(dialling);
     this.name = name;
     this.first = new View(null, null);
   }
@@ -164,7 +166,7 @@ public final class RunningGroup implements AutoCloseable {
       links =
           ofFirst == null
               ? PeerLinks.ofClient(
-                  cache::addresses, dialling, LONGEST_ANSWER_BYTES, timeout.plus(GRACE))
+                  cache::addresses, network, LONGEST_ANSWER_BYTES, timeout.plus(GRACE))
               : ofFirst.links.inGroup(group, cache::addresses);
     }
 
@@ -184,7 +186,7 @@ public final class RunningGroup implements AutoCloseable {
           .handle(
               (answer, error) -> {
                 if (error != null) {
-                  return unavailable(CompletionCause.reason(error) + TlsHint.of(dialling, error));
+                  return unavailable(CompletionCause.reason(error) + TlsHint.of(network, error));
                 }
                 return answer instanceof PeerAnswer.Refused refused
                         && refused.refusal() == Refusal.INVALID

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.blob.BlobReplicator.Held;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.nio.file.Path;

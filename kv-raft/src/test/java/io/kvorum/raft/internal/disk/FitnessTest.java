@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import java.util.ArrayList;
 import java.util.HashMap;

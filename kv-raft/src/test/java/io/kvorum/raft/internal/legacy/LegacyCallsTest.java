@@ -37,6 +37,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.protocol.WrongShardException;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -78,7 +79,7 @@ class LegacyCallsTest {
     node = KvNode.open(folder);
     node.awaitLeader(PATIENCE);
     address = Objects.requireNonNull(node.members().get("n1")).address();
-    links = PeerLinks.to(address, Dialling.PLAIN, 1 << 22, PATIENCE);
+    links = PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 22, PATIENCE);
     node.groups().add("a", "n1=" + address).awaitLeader(PATIENCE);
     node.groups().route(Routes.all("a"));
     for (ReplicatedKv kv : List.of(node.kv(), node.groups().sharded())) {

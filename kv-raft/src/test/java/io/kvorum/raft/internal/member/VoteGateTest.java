@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.kvorum.raft.internal.ratis.GroupServer;
-import io.kvorum.raft.internal.ratis.RatisVoter;
+import io.kvorum.raft.internal.raft.RaftVoter;
+import io.kvorum.raft.internal.ratis.Followers;
+import io.kvorum.raft.internal.ratis.RatisGroup;
+import io.kvorum.raft.internal.ratis.SenderFields;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -30,7 +32,6 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.RaftGroup;
@@ -92,7 +93,7 @@ final class VoteGateTest {
     follow(THREE, LONG);
     assertThat(gate.promiseTo("n2")).isPositive();
 
-    assertThat(grants(SenderFields.withLeaderSteppedDown(vote("n3", TERM + 1, 0)))).isTrue();
+    assertThat(grants(SenderFields.read(vote("n3", TERM + 1, 0)).afterStepDown())).isTrue();
   }
 
   /** Else a successor could not hand leadership over in its turn. */
@@ -100,10 +101,10 @@ final class VoteGateTest {
   void aLaterLeaderEndsThePromiseToTheEarlierOne() throws IOException {
     follow(THREE, LONG);
     assertThat(gate.promiseTo("n2")).isPositive();
-    assertThat(gate.follows(header("n2", "n1"), TERM, Stream::empty)).isTrue();
+    assertThat(gate.follows("n2", TERM, Stream::empty)).isTrue();
     assertThat(grants(vote("n4", TERM + 2, 0))).as("the same leader").isFalse();
 
-    assertThat(gate.follows(header("n3", "n1"), TERM + 1, Stream::empty)).isTrue();
+    assertThat(gate.follows("n3", TERM + 1, Stream::empty)).isTrue();
 
     assertThat(grants(vote("n4", TERM + 2, 0))).isTrue();
   }
@@ -138,12 +139,12 @@ final class VoteGateTest {
 
     assertThat(gate.takesOver("n2", TERM)).isTrue();
     ask("n2", TERM + 1);
-    assertThat(SenderFields.hasLeaderSteppedDown(ask("n3", TERM + 1))).isTrue();
+    assertThat(ask("n3", TERM + 1).leaderSteppedDown()).isTrue();
     assertThat(clock.nanos()).isZero();
 
     assertThat(gate.takesOver("n2", TERM)).isTrue();
     ask("n2", TERM); // it has refused in its own term
-    assertThat(SenderFields.hasLeaderSteppedDown(ask("n3", TERM + 1))).isFalse();
+    assertThat(ask("n3", TERM + 1).leaderSteppedDown()).isFalse();
     assertThat(clock.nanos()).isGreaterThanOrEqualTo(promisedNanos);
   }
 
@@ -153,7 +154,7 @@ final class VoteGateTest {
     assertThat(gate.takesOver("n2", TERM)).isTrue();
     assertThat(gate.isOvertaken(TERM)).as("before the new term").isFalse();
 
-    assertThat(gate.follows(header("n3", "n1"), TERM + 1, Stream::empty)).isTrue();
+    assertThat(gate.follows("n3", TERM + 1, Stream::empty)).isTrue();
     assertThat(gate.isOvertaken(TERM)).isTrue();
     assertThat(gate.isOvertaken(TERM + 1)).isFalse();
 
@@ -287,8 +288,8 @@ final class VoteGateTest {
   void aPeerThatHasNotAnsweredTheGreetingGetsNothing() throws IOException {
     follow(THREE, LONG);
 
-    assertThat(gate.answer(vote("n5", TERM + 1, 1))).isNull();
-    assertThat(gate.follows(header("n5", "n1"), TERM + 1, Stream::empty)).isFalse();
+    assertThat(gate.answer(SenderFields.read(vote("n5", TERM + 1, 1)))).isNull();
+    assertThat(gate.follows("n5", TERM + 1, Stream::empty)).isFalse();
     assertThatThrownBy(() -> ask("n5", TERM)).hasMessageContaining("has not said yet");
     assertThat(gate.term()).isEqualTo(TERM);
   }
@@ -301,7 +302,7 @@ final class VoteGateTest {
   }
 
   private void append(LogEntryProto.Builder first) throws IOException {
-    assertThat(gate.follows(header("n2", "n1"), TERM, Stream::empty)).isTrue();
+    assertThat(gate.follows("n2", TERM, Stream::empty)).isTrue();
     assertThat(gate.term()).isEqualTo(TERM);
     var unused =
         server.appendEntries(
@@ -325,13 +326,12 @@ final class VoteGateTest {
   }
 
   private VoteGate gate(Duration timeout) throws IOException {
-    RatisVoter voter =
-        new RatisVoter(
-            new GroupServer(server, GROUP),
-            failure -> {
-              throw new AssertionError(failure);
-            });
-    return new VoteGate(voter, eligibility, clock.scheduler(), timeout);
+    RatisGroup group = new RatisGroup(server, GROUP, null, new Followers());
+    group.started(
+        failure -> {
+          throw new AssertionError(failure);
+        });
+    return new VoteGate(group.voter(), eligibility, clock.scheduler(), timeout);
   }
 
   private void start(List<RaftPeer> members, Duration timeout) throws IOException {
@@ -356,18 +356,23 @@ final class VoteGateTest {
   }
 
   private boolean grants(RequestVoteRequestProto request) throws IOException {
-    return Objects.requireNonNull(gate.answer(request)).getServerReply().getSuccess();
+    return grants(SenderFields.read(request));
+  }
+
+  private boolean grants(RaftVoter.VoteRequest request) throws IOException {
+    return Objects.requireNonNull(gate.answer(request)).isGranted();
   }
 
   /* Has n1 ask a peer for its vote in the next term. Returns the header that the peer gets. */
-  private RaftRpcRequestProto ask(String peer, long termOfAnswer) throws IOException {
-    List<RaftRpcRequestProto> sent = new ArrayList<>();
+  private RaftVoter.VoteRequest ask(String peer, long termOfAnswer) throws IOException {
+    List<RaftVoter.VoteRequest> sent = new ArrayList<>();
     var unused =
         gate.ask(
-            vote("n1", TERM + 1, 0).toBuilder().setServerRequest(header("n1", peer)).build(),
+            SenderFields.read(
+                vote("n1", TERM + 1, 0).toBuilder().setServerRequest(header("n1", peer)).build()),
             request -> {
-              sent.add(request.getServerRequest());
-              return RequestVoteReplyProto.newBuilder().setTerm(termOfAnswer).build();
+              sent.add(request);
+              return new RaftVoter.Vote(false, termOfAnswer, false);
             });
     return sent.get(0);
   }

@@ -275,7 +275,9 @@ final class AppendsInTurnTest {
   void aCheckpointOfWhatTheLogHoldsWaitsForItsFsync() throws Exception {
     AppendsInTurn appends = appends(LONG_MILLIS, NO_PARTS);
     start(appends);
-    appends.connect(GROUP, logThat(new GroupServer(server, GROUP), "appendsUnderWay", () -> 0));
+    appends.connect(
+        GROUP,
+        logThat(new RatisGroup(server, GROUP, null, new Followers()), "appendsUnderWay", () -> 0));
     CompletableFuture<AppendEntriesReplyProto> first = appendThatIsHeld();
     CompletableFuture<InstallSnapshotReplyProto> part = send(part(TERM, at(TERM, 0)));
     assertWaits(part);
@@ -301,7 +303,7 @@ final class AppendsInTurnTest {
     appends.connect(
         GROUP,
         logThat(
-            new GroupServer(server, GROUP),
+            new RatisGroup(server, GROUP, null, new Followers()),
             "lastIndex",
             () -> {
               throw new IllegalStateException("the log is expected to be opened but it is CLOSED");
@@ -396,7 +398,7 @@ final class AppendsInTurnTest {
             .setStateMachine(machine)
             .build();
     if (appends != null) {
-      appends.connect(GROUP, new GroupServer(server, GROUP));
+      appends.connect(GROUP, new RatisGroup(server, GROUP, null, new Followers()));
     }
     server.start();
     int port = server.getServerRpc().getInetSocketAddress().getPort();

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.ratis.Voters;
+import io.kvorum.raft.internal.raft.Voters;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 

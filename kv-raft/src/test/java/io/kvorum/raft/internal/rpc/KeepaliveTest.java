@@ -74,7 +74,7 @@ class KeepaliveTest {
   }
 
   private ManagedChannel dial(int port) {
-    ManagedChannel channel = PeerLinks.dial("127.0.0.1:" + port, 0, null);
+    ManagedChannel channel = GrpcNetwork.channel("127.0.0.1:" + port, 0, null);
     channels.add(channel);
     return channel;
   }

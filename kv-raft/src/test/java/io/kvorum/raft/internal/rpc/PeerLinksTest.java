@@ -33,9 +33,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
-import org.apache.ratis.protocol.RaftGroup;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Server;
@@ -430,15 +427,16 @@ class PeerLinksTest {
   }
 
   private PeerLinks links(Duration timeout) {
-    RaftGroup group =
-        RaftGroup.valueOf(
-            RaftGroupId.randomId(),
-            List.of(
-                RaftPeer.newBuilder().setId("a").setAddress("127.0.0.1:1").build(),
-                RaftPeer.newBuilder().setId("b").setAddress(host + ":" + port).build()));
+    Map<String, String> group = Map.of("a", "127.0.0.1:1", "b", host + ":" + port);
     links =
         new PeerLinks(
-            "a", group, Map::of, Dialling.PLAIN, LONGEST_MESSAGE, timeout, SILENCE_MILLIS, clock);
+            "a",
+            group,
+            Map::of,
+            new GrpcNetwork(Dialling.PLAIN, clock),
+            LONGEST_MESSAGE,
+            timeout,
+            SILENCE_MILLIS);
     return links;
   }
 

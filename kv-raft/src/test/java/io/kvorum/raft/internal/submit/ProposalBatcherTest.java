@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.ProposalGate;
-import io.kvorum.fsm.apply.AppliedReply;
 import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.observe.EntryTimes;
 import java.io.IOException;
@@ -22,12 +22,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -42,14 +36,14 @@ class ProposalBatcherTest {
   private final ProposalBatcher groups =
       new ProposalBatcher(this::propose, clock.scheduler(), MAX_BYTES, times::add);
 
-  private record Proposed(ProposalGate gate, CompletableFuture<RaftClientReply> answer) {
+  private record Proposed(ProposalGate gate, CompletableFuture<Reply> answer) {
 
     int requests() {
       return Commands.decode(gate.getContent()).requests().size();
     }
   }
 
-  private CompletableFuture<RaftClientReply> propose(ProposalGate gate) {
+  private CompletableFuture<Reply> propose(ProposalGate gate) {
     Proposed one = new Proposed(gate, new CompletableFuture<>());
     proposed.add(one);
     return one.answer();
@@ -187,9 +181,9 @@ class ProposalBatcherTest {
   void whatTheStateMachineRefusesDoesNoHarmToItsNeighbours() {
     List<Caller> callers = callers(5);
     apply(0);
-    proposed.get(2).answer().complete(refusal());
+    proposed.get(2).answer().completeExceptionally(refusal());
     assertThat(proposed.subList(3, 6)).extracting(Proposed::requests).containsExactly(1, 1, 1);
-    proposed.get(4).answer().complete(refusal());
+    proposed.get(4).answer().completeExceptionally(refusal());
     apply(3);
     apply(5);
     assertThat(callers.get(2).answers).containsExactly("applied 300");
@@ -251,11 +245,11 @@ class ProposalBatcherTest {
 
   @Test
   void entriesThatEndAtOnceAreAllAnswered() {
-    List<CompletableFuture<RaftClientReply>> first = new ArrayList<>();
+    List<CompletableFuture<Reply>> first = new ArrayList<>();
     ProposalBatcher instant =
         new ProposalBatcher(
             gate -> {
-              CompletableFuture<RaftClientReply> answer = new CompletableFuture<>();
+              CompletableFuture<Reply> answer = new CompletableFuture<>();
               if (first.size() < ProposalBatcher.OUTSTANDING) {
                 first.add(answer);
               } else {
@@ -293,7 +287,7 @@ class ProposalBatcherTest {
   void anAnswerThatCannotBeReadLeavesTheOutcomeOpen() {
     List<Caller> callers = callers(1);
     proposed.get(0).gate().pass();
-    proposed.get(0).answer().complete(reply(Message.valueOf("?"), null));
+    proposed.get(0).answer().completeExceptionally(new ClassCastException("no reply"));
     assertThat(callers.get(0).answers).containsExactly("lost");
   }
 
@@ -310,24 +304,11 @@ class ProposalBatcherTest {
             .<Outcome>mapToObj(i -> new Outcome.Committed(100L * entry + i))
             .toList();
     Reply reply = new Reply(new LogPosition(1, entry), false, outcomes);
-    proposed.get(entry).answer().complete(reply(new AppliedReply(reply), null));
+    proposed.get(entry).answer().complete(reply);
   }
 
-  private static RaftClientReply refusal() {
-    return reply(
-        Message.EMPTY, new StateMachineException("refused", new IllegalArgumentException("bad")));
-  }
-
-  private static RaftClientReply reply(Message message, @Nullable StateMachineException error) {
-    return RaftClientReply.newBuilder()
-        .setClientId(ClientId.randomId())
-        .setServerId(RaftPeerId.valueOf("n1"))
-        .setGroupId(RaftGroupId.randomId())
-        .setCallId(1)
-        .setSuccess(error == null)
-        .setException(error)
-        .setMessage(message)
-        .build();
+  private static Throwable refusal() {
+    return new RaftGroup.CommandRefusedException(new IllegalArgumentException("bad"));
   }
 
   private static class Caller implements ProposalBatcher.Member {

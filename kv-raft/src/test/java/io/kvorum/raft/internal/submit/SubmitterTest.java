@@ -14,7 +14,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.NodeStatistics;
@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -109,7 +108,7 @@ final class SubmitterTest {
     }
 
     @Override
-    public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+    public CompletableFuture<Reply> propose(ProposalGate command) {
       throw new AssertionError("only the leader proposes");
     }
 

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.ProposalGate;
+import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.ratis.Absence;
+import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
@@ -20,7 +21,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.protocol.RaftClientReply;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -182,7 +182,7 @@ final class TurnsTest {
     }
 
     @Override
-    public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+    public CompletableFuture<Reply> propose(ProposalGate command) {
       throw new AssertionError("turns cost no entry");
     }
 

@@ -29,6 +29,7 @@ import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.remote.CallEffect;
 import io.kvorum.raft.internal.remote.RemoteReplica;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.ByteArrayInputStream;
@@ -110,7 +111,7 @@ class RemoteClusterTest {
         .isInstanceOf(UnavailableException.class)
         .hasMessageContaining(address)
         .hasMessageEndingWith("refused");
-    try (PeerLinks links = PeerLinks.to(address, Dialling.PLAIN, 1 << 20)) {
+    try (PeerLinks links = PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 20)) {
       assertThatThrownBy(change(address, links)::join)
           .as("a change that was never sent")
           .hasCauseInstanceOf(UnavailableException.class);
@@ -121,7 +122,11 @@ class RemoteClusterTest {
   void aWriteWhoseAnswerIsLostHasAnUnknownOutcome() throws IOException {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         PeerLinks links =
-            PeerLinks.to("127.0.0.1:" + server.getLocalPort(), Dialling.PLAIN, 1 << 20, PATIENCE)) {
+            PeerLinks.to(
+                "127.0.0.1:" + server.getLocalPort(),
+                new GrpcNetwork(Dialling.PLAIN),
+                1 << 20,
+                PATIENCE)) {
       server.setSoTimeout(30_000);
       CompletableFuture<?> write = change("127.0.0.1:" + server.getLocalPort(), links);
       try (Socket connection = server.accept()) {

@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.rpc.RpcServer;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -61,7 +62,8 @@ final class RoundTripsTest {
       List<Long> commits = puts.stream().map(put -> put.join().timestamp()).sorted().toList();
 
       String address = Objects.requireNonNull(node.members().get("n1")).address();
-      try (PeerLinks links = PeerLinks.to(address, Dialling.PLAIN, 1 << 24, PATIENCE)) {
+      try (PeerLinks links =
+          PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
         Server relay = relay(address, links);
         try (RemoteCluster cluster =
             new RemoteCluster(
@@ -95,7 +97,8 @@ final class RoundTripsTest {
     try (KvNode node = KvNode.builder().dataDir(folder).requestTimeout(PATIENCE).start()) {
       long ts = node.kv().put(key(1), key(1)).timestamp();
       String address = Objects.requireNonNull(node.members().get("n1")).address();
-      try (PeerLinks links = PeerLinks.to(address, Dialling.PLAIN, 1 << 24, PATIENCE)) {
+      try (PeerLinks links =
+          PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
         Function<CallProto.Builder, PeerAnswer> ask =
             call -> links.ask(address, new PeerRequest.Call(call.build())).join();
         PeerAnswer opened =

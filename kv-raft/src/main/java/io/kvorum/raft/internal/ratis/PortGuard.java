@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.member;
+package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.member.Gates;
+import io.kvorum.raft.internal.member.VoteGate;
+import io.kvorum.raft.internal.raft.RaftVoter;
 import io.kvorum.raft.internal.tls.NewConnection;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.RateLimitedLog;
 import io.kvorum.raft.internal.tls.Right;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -22,8 +23,6 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -32,6 +31,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,40 +42,20 @@ import org.slf4j.LoggerFactory;
  * administrators to the same port; any process that reaches the port could delete a replica with
  * them.
  */
-public final class PortGuard implements ServerInterceptor {
+final class PortGuard implements ServerInterceptor {
 
   private static final Logger LOG = LoggerFactory.getLogger(PortGuard.class);
 
   private final Set<String> services;
-  private final Eligibilities eligibilities;
+  private final Gates gates;
   private final RateLimitedLog warnings = new RateLimitedLog(LOG);
-  private final Map<ByteString, Connected> groups = new ConcurrentHashMap<>();
-
-  private record Connected(Handshake handshake, Identities identities) {
-
-    /* Whether this is a member that the speaker may speak for. */
-    boolean isFrom(ByteString claimed, PeerIdentity sender) {
-      String name = claimed.toStringUtf8();
-      return sender.isProven() ? identities.isThat(name, sender) : handshake.knows(name);
-    }
-  }
 
   /**
    * @param peerService name of Kvorum's own service
    */
-  public PortGuard(String peerService, Eligibilities eligibilities) {
+  PortGuard(String peerService, Gates gates) {
     this.services = Set.of(RaftServerProtocolServiceGrpc.SERVICE_NAME, peerService);
-    this.eligibilities = eligibilities;
-  }
-
-  /** Listens to Raft of a group from now on; to be called before its first message must pass. */
-  public void connect(RaftGroupId group, Handshake handshake, Identities identities) {
-    groups.put(group.toByteString(), new Connected(handshake, identities));
-  }
-
-  /** Does not listen to a group any more. */
-  public void disconnect(RaftGroupId group) {
-    groups.remove(group.toByteString());
+    this.gates = gates;
   }
 
   /**
@@ -83,22 +63,24 @@ public final class PortGuard implements ServerInterceptor {
    *
    * @param sender who has sent it
    */
-  public boolean mayPass(AppendEntriesRequestProto append, PeerIdentity sender) {
-    Connected group = groups.get(append.getServerRequest().getRaftGroupId().getId());
-    return group != null
-        && group.isFrom(append.getServerRequest().getRequestorId(), sender)
-        && !isOvertaken(append)
-        && follows(append);
+  boolean mayPass(AppendEntriesRequestProto append, PeerIdentity sender) {
+    return isFrom(append.getServerRequest(), sender) && !isOvertaken(append) && follows(append);
   }
 
   private boolean isOvertaken(AppendEntriesRequestProto append) {
-    VoteGate gate = eligibilities.gateFor(append.getServerRequest());
+    VoteGate gate = gateFor(append.getServerRequest());
     return gate != null && gate.isOvertaken(append.getLeaderTerm());
   }
 
-  /* Of any group that is here. */
-  private boolean isMember(PeerIdentity sender) {
-    return groups.values().stream().anyMatch(group -> group.identities.isMember(sender));
+  private boolean isFrom(RaftRpcRequestProto header, PeerIdentity sender) {
+    return gates.isFrom(SenderFields.group(header), header.getRequestorId().toStringUtf8(), sender);
+  }
+
+  private @Nullable VoteGate gateFor(RaftRpcRequestProto header) {
+    return gates.gateFor(
+        SenderFields.group(header),
+        header.getRequestorId().toStringUtf8(),
+        SenderFields.history(header));
   }
 
   @Override
@@ -185,7 +167,7 @@ public final class PortGuard implements ServerInterceptor {
     /* By its certificate a member or a client is known before it says anything. */
     void begin() {
       NewConnection.calls(connection);
-      if (sender.isProven() && (sender.may(Right.READ) || PortGuard.this.isMember(sender))) {
+      if (sender.isProven() && (sender.may(Right.READ) || gates.isMember(sender))) {
         isKnown();
       }
     }
@@ -199,11 +181,9 @@ public final class PortGuard implements ServerInterceptor {
 
     /* Asked for each message: a stream may outlast a removal. */
     boolean isMember(RaftRpcRequestProto request) {
-      ByteString claimed = request.getRequestorId();
-      Connected now = groups.get(request.getRaftGroupId().getId());
-      if (now == null || claimed.isEmpty()) {
+      if (!gates.isConnected(SenderFields.group(request)) || request.getRequestorId().isEmpty()) {
         return false;
-      } else if (!now.isFrom(claimed, sender)) {
+      } else if (!isFrom(request, sender)) {
         isStranger = true;
         return false;
       }
@@ -213,16 +193,15 @@ public final class PortGuard implements ServerInterceptor {
 
     /* It changes nothing: the gate says no, and the leader adds that the sender was removed. */
     boolean isPreVoteOfOutsider(RequestVoteRequestProto vote) {
-      Connected group = groups.get(vote.getServerRequest().getRaftGroupId().getId());
+      RaftRpcRequestProto header = vote.getServerRequest();
       return vote.getPreVote()
           && sender.isProven()
-          && group != null
-          && group.identities.isUnknown(vote.getServerRequest().getRequestorId().toStringUtf8());
+          && gates.isUnknown(SenderFields.group(header), header.getRequestorId().toStringUtf8());
     }
 
     /* Of Kvorum's own service, which looks itself at what is said. */
     void asks() {
-      if (!known && (!sender.isProven() || PortGuard.this.isMember(sender))) {
+      if (!known && (!sender.isProven() || gates.isMember(sender))) {
         isKnown();
       }
     }
@@ -231,13 +210,13 @@ public final class PortGuard implements ServerInterceptor {
   private void answer(RequestVoteRequestProto vote, Caller caller, ServerCall<?, ?> anyCall) {
     @SuppressWarnings("unchecked") // only one method takes such a request
     ServerCall<?, RequestVoteReplyProto> call = (ServerCall<?, RequestVoteReplyProto>) anyCall;
-    VoteGate gate = eligibilities.gateFor(vote.getServerRequest());
-    RequestVoteReplyProto reply = null;
+    VoteGate gate = gateFor(vote.getServerRequest());
+    RaftVoter.Vote reply = null;
     try {
       if (caller.isPreVoteOfOutsider(vote)) {
-        reply = gate == null ? null : gate.refuse(vote);
+        reply = gate == null ? null : gate.refuse(SenderFields.read(vote));
       } else if (caller.isMember(vote.getServerRequest()) && gate != null) {
-        reply = gate.answer(vote);
+        reply = gate.answer(SenderFields.read(vote));
       }
     } catch (IOException | IllegalStateException e) { // the replica has failed, or is closing
       call.close(Status.UNAVAILABLE.withDescription(e.getMessage()), new Metadata());
@@ -245,7 +224,7 @@ public final class PortGuard implements ServerInterceptor {
     }
     if (reply != null) {
       call.sendHeaders(new Metadata());
-      call.sendMessage(reply);
+      call.sendMessage(SenderFields.reply(vote.getServerRequest(), reply));
     }
     call.close(reply == null ? refusal(vote, caller) : Status.OK, new Metadata());
   }
@@ -257,7 +236,7 @@ public final class PortGuard implements ServerInterceptor {
       return caller.isMember(part.getServerRequest())
           && follows(part.getServerRequest(), part.getLeaderTerm(), Stream::empty);
     } else if (message instanceof StartLeaderElectionRequestProto start) {
-      VoteGate gate = eligibilities.gateFor(start.getServerRequest());
+      VoteGate gate = gateFor(start.getServerRequest());
       return caller.isMember(start.getServerRequest())
           && gate != null
           && gate.takesOver(
@@ -283,9 +262,9 @@ public final class PortGuard implements ServerInterceptor {
   }
 
   private boolean follows(RaftRpcRequestProto header, long term, Supplier<Stream<String>> leader) {
-    VoteGate gate = eligibilities.gateFor(header);
+    VoteGate gate = gateFor(header);
     try {
-      return gate != null && gate.follows(header, term, leader);
+      return gate != null && gate.follows(header.getRequestorId().toStringUtf8(), term, leader);
     } catch (IOException | IllegalStateException e) { // the replica has failed, or is closing
       return false;
     }
@@ -297,7 +276,7 @@ public final class PortGuard implements ServerInterceptor {
         message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0
             ? append.getServerRequest()
             : message instanceof InstallSnapshotRequestProto part ? part.getServerRequest() : null;
-    VoteGate gate = header == null ? null : eligibilities.gateFor(header);
+    VoteGate gate = header == null ? null : gateFor(header);
     if (gate != null) {
       gate.updateTimer();
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.ratis;
+package io.kvorum.raft.internal.raft;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.PeerAnswer;

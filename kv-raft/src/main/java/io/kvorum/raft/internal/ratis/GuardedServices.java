@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.member;
+package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.member.Gates;
+import io.kvorum.raft.internal.member.VoteGate;
+import io.kvorum.raft.internal.raft.RaftVoter.Vote;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.HostNames;
-import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.IOException;
@@ -14,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -31,6 +35,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.jspecify.annotations.Nullable;
 
@@ -41,9 +46,10 @@ import org.jspecify.annotations.Nullable;
 public final class GuardedServices implements GrpcServices {
 
   private final GrpcServicesImpl services;
-  private final Eligibilities eligibilities;
+  private final Gates gates;
   private final Dialling dialling;
   private final BiConsumer<GrpcServicesImpl, RaftPeerId> cut;
+  private final Map<UUID, UnknownFieldSet> stamps = new ConcurrentHashMap<>(); // by history
   private final String scope = UUID.randomUUID() + "/";
 
   // guarded by this
@@ -58,12 +64,12 @@ public final class GuardedServices implements GrpcServices {
    */
   public GuardedServices(
       GrpcServicesImpl.Builder builder,
-      Eligibilities eligibilities,
+      Gates gates,
       Dialling dialling,
       BiConsumer<GrpcServicesImpl, RaftPeerId> cut) {
     this.cut = cut;
     this.services = builder.setServerSslContextForClient(dialling.toAll()).build();
-    this.eligibilities = eligibilities;
+    this.gates = gates;
     this.dialling = dialling;
     // Ratis asks the builder again for each connection that it makes.
     dialling.onChange(
@@ -80,12 +86,16 @@ public final class GuardedServices implements GrpcServices {
 
   /** The header of a request that this replica sends, with the id of its history. */
   public RaftRpcRequestProto.Builder stamp(RaftRpcRequestProto header) {
-    return eligibilities.stamp(header);
+    UUID history = gates.history(SenderFields.group(header));
+    return history == null
+        ? header.toBuilder()
+        : header.toBuilder()
+            .setUnknownFields(stamps.computeIfAbsent(history, SenderFields::ofHistory));
   }
 
   /** To be called before this replica sends the first message as the leader of a group. */
   public void lead(RaftGroupId group) throws IOException {
-    eligibilities.gate(group.toByteString()).lead();
+    gates.gate(group.getUuid()).lead();
   }
 
   private synchronized @Nullable String addressOf(RaftPeerId replica) {
@@ -94,19 +104,28 @@ public final class GuardedServices implements GrpcServices {
 
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-    VoteGate gate = eligibilities.gate(request.getServerRequest().getRaftGroupId().getId());
+    VoteGate gate = gates.gate(SenderFields.group(request.getServerRequest()));
     RaftRpcRequestProto.Builder header = stamp(request.getServerRequest());
     String own = addressOf(RaftPeerId.valueOf(header.getRequestorId()));
     if (own != null) {
       header.mergeUnknownFields(SenderFields.ofAddress(own));
     }
-    RequestVoteReplyProto reply =
-        gate.ask(request.toBuilder().setServerRequest(header).build(), services::requestVote);
-    // Ratis would not count the vote of an empty log. VotingEligibility decides whose vote counts.
-    return reply.toBuilder()
-        .setShouldShutdown(reply.getShouldShutdown() && !gate.eligibility().outlivesRemoval())
-        .clearLastEntry()
-        .build();
+    RequestVoteRequestProto signed = request.toBuilder().setServerRequest(header).build();
+    Vote vote =
+        gate.ask(
+            SenderFields.read(signed),
+            sent -> {
+              RequestVoteReplyProto reply =
+                  services.requestVote(
+                      sent.leaderSteppedDown()
+                          ? SenderFields.withLeaderSteppedDown(signed)
+                          : signed);
+              return new Vote(
+                  reply.getServerReply().getSuccess(),
+                  reply.getTerm(),
+                  reply.getShouldShutdown() && !gate.eligibility().outlivesRemoval());
+            });
+    return SenderFields.reply(signed.getServerRequest(), vote);
   }
 
   @Override
@@ -164,7 +183,7 @@ public final class GuardedServices implements GrpcServices {
     reached.putIfAbsent(peer.getId(), peer.getAddress());
     String before = addresses.put(peer.getId(), peer.getAddress());
     if (started
-        && eligibilities.areComplete()
+        && gates.areComplete()
         && before != null
         && !before.equals(peer.getAddress())
         && !peer.getAddress().equals(reached.get(peer.getId()))) {
@@ -191,7 +210,7 @@ public final class GuardedServices implements GrpcServices {
   /** A connection of its own to a replica. The connection is shut down if it dies silently. */
   public synchronized ManagedChannel dial(RaftPeer peer, int longestAnswer) {
     String address = address(peer);
-    ManagedChannel channel = PeerLinks.dial(address, longestAnswer, dialling.to(address));
+    ManagedChannel channel = GrpcNetwork.channel(address, longestAnswer, dialling.to(address));
     dialled.put(channel, peer.getId());
     return channel;
   }
@@ -206,7 +225,7 @@ public final class GuardedServices implements GrpcServices {
    * A connection that begins as Ratis's next connection to a replica would, and takes no messages.
    */
   public synchronized ManagedChannel dialForPing(RaftPeerId peer) {
-    return PeerLinks.dial(Objects.requireNonNull(reached.get(peer)), 0, dialling.toAll());
+    return GrpcNetwork.channel(Objects.requireNonNull(reached.get(peer)), 0, dialling.toAll());
   }
 
   private synchronized void redialAll() {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.member;
+package io.kvorum.raft.internal.log;
 
 import io.kvorum.api.StoreCorruptException;
 import java.io.IOException;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.node;
+package io.kvorum.raft.internal.ratis;
 
 import org.apache.ratis.util.ExitUtils;
 
@@ -8,12 +8,12 @@ import org.apache.ratis.util.ExitUtils;
  * System.exit when it cannot listen, and installs a handler that does so for any uncaught exception
  * of any thread. Its threads are daemons only if the threads that create them are daemons.
  */
-public final class HostProcess {
+final class HostProcess {
 
   private HostProcess() {}
 
   /** Disables both behaviours, and gives the process its own handler back. Idempotent. */
-  public static synchronized void protect() {
+  static synchronized void protect() {
     Thread.UncaughtExceptionHandler own = Thread.getDefaultUncaughtExceptionHandler();
     ExitUtils.disableSystemExit();
     ExitUtils.setTerminateOnUncaughtException(false);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.node;
+package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Objects;

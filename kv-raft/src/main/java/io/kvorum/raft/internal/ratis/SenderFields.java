@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.member;
+package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.api.LogPosition;
+import io.kvorum.raft.internal.raft.RaftVoter.Vote;
+import io.kvorum.raft.internal.raft.RaftVoter.VoteRequest;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.jspecify.annotations.Nullable;
@@ -34,9 +41,43 @@ public final class SenderFields {
         .map(ByteString::toStringUtf8);
   }
 
-  /** Whether a candidate has seen the last leader step down for it, which ends all promises. */
-  static boolean hasLeaderSteppedDown(RaftRpcRequestProto header) {
-    return header.getUnknownFields().hasField(STEPPED_DOWN);
+  /** The group for which a request is sent. A malformed id gives one that no group has. */
+  static UUID group(RaftRpcRequestProto header) {
+    ByteString id = header.getRaftGroupId().getId();
+    return id.size() == 2 * Long.BYTES ? RaftGroupId.valueOf(id).getUuid() : new UUID(0, 0);
+  }
+
+  /** A request for a vote, with these fields. */
+  public static VoteRequest read(RequestVoteRequestProto request) {
+    RaftRpcRequestProto header = request.getServerRequest();
+    TermIndexProto last = request.getCandidateLastEntry();
+    return new VoteRequest(
+        header.getRequestorId().toStringUtf8(),
+        header.getReplyId().toStringUtf8(),
+        request.getCandidateTerm(),
+        request.getPreVote(),
+        new LogPosition(Math.max(0, last.getTerm()), Math.max(-1, last.getIndex())),
+        address(header).findFirst().orElse(null),
+        header.getUnknownFields().hasField(STEPPED_DOWN));
+  }
+
+  /**
+   * The reply to a request for a vote. It lacks the voter's last entry, because a candidate of
+   * Ratis would not count the vote of an empty log; {@code VotingEligibility} decides whose vote
+   * counts.
+   */
+  static RequestVoteReplyProto reply(RaftRpcRequestProto header, Vote vote) {
+    return RequestVoteReplyProto.newBuilder()
+        .setServerReply(
+            RaftRpcReplyProto.newBuilder()
+                .setRequestorId(header.getRequestorId())
+                .setReplyId(header.getReplyId())
+                .setRaftGroupId(header.getRaftGroupId())
+                .setCallId(header.getCallId())
+                .setSuccess(vote.isGranted()))
+        .setTerm(vote.term())
+        .setShouldShutdown(vote.isRemoved())
+        .build();
   }
 
   static RequestVoteRequestProto withLeaderSteppedDown(RequestVoteRequestProto request) {

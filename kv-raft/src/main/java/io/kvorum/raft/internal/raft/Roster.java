@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.ratis;
+package io.kvorum.raft.internal.raft;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.GroupMember.Role;
@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 /** The members of the group, and the status of each. Any thread; never blocks. */
 public final class Roster {
 
-  private final GroupServer server;
+  private final RaftGroup server;
   private final GroupMembers members;
-  private final Followers followers;
+
   private final PeerLinks links;
 
-  public Roster(GroupServer server, GroupMembers members, Followers followers, PeerLinks links) {
+  public Roster(RaftGroup server, GroupMembers members, PeerLinks links) {
     this.server = server;
     this.members = members;
-    this.followers = followers;
+
     this.links = links;
   }
 
@@ -66,36 +66,31 @@ public final class Roster {
 
   /** Keeps a joining replica as a learner, until it is released. */
   public void holdBack(String learner) {
-    followers.holdBack(server.group(), learner);
+    server.heldBack().put(learner, "it gets the data");
   }
 
   /** Notes why a learner is still held back. */
   public void explain(String learner, String why) {
-    followers.explain(server.group(), learner, why);
+    server.heldBack().replace(learner, why);
   }
 
   /** Lets a learner vote as soon as it has the log. */
   public void release(String learner) {
-    followers.release(server.group(), learner);
+    server.heldBack().remove(learner);
   }
 
   private GroupMember member(String id, String address, Role role, @Nullable String unreachable) {
     boolean isSelf = id.equals(server.self());
     boolean leads = server.leader().equals(Optional.of(id));
-    Optional<Followers.Follower> follower =
-        server.isElected() ? followers.find(server.group(), id) : Optional.empty();
-    long silent = follower.map(Followers.Follower::silentMillis).orElse(0L);
+    Optional<RaftGroup.Progress> follower = server.progress(id);
+    long silent = follower.map(RaftGroup.Progress::silentMillis).orElse(0L);
     String trouble = unreachable;
     if (trouble == null && silent > 2L * server.electionMaxMillis()) {
       trouble = "no answer for " + TimeUnit.MILLISECONDS.toSeconds(silent) + " s";
     }
     boolean reachable = isSelf || trouble == null;
     if (reachable) {
-      trouble =
-          follower
-              .map(Followers.Follower::trouble)
-              .or(() -> followers.whyHeldBack(server.group(), id))
-              .orElse(null);
+      trouble = follower.map(RaftGroup.Progress::trouble).orElse(server.heldBack().get(id));
     }
     OptionalLong behind =
         isSelf && server.isElected()

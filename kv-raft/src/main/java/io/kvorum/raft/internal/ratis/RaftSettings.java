@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.node;
+package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.ratis.AppendWindow;
-import io.kvorum.raft.internal.ratis.Appenders;
+import io.kvorum.raft.internal.node.NodeMemory;
+import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.runtime.Pacing;
 import java.io.File;
 import java.nio.file.Path;
@@ -17,18 +17,15 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /** The settings of Ratis that are not left at their default, each with its reason. */
-public final class RaftSettings {
+final class RaftSettings {
 
   private static final int MIB = 1024 * 1024;
-  public static final int SEGMENT_BYTES = 4 * MIB;
+
   private static final int SNAPSHOT_CHUNK_BYTES = 4 * MIB;
   /* Pairs of a pause and its number of repetitions. Each pause is drawn anew between 0.5 and 1.5
    * times its value. */
   private static final String PAUSES_AFTER_ERRORS = "1ms, 10, 250ms, 2000000000";
   static final TimeDuration NEVER = TimeDuration.valueOf(3650, TimeUnit.DAYS);
-  private static final int RECORD_OVERHEAD_BYTES = 64 * 1024;
-
-  private static final Duration SHORTEST_LINK_TIMEOUT = Duration.ofSeconds(30);
 
   private RaftSettings() {}
 
@@ -76,12 +73,6 @@ public final class RaftSettings {
     RaftServerConfigKeys.RetryCache.setExpiryTime(raft, TimeDuration.valueOf(2, TimeUnit.SECONDS));
   }
 
-  /** The time after which a request to another replica that has no answer ends the connection. */
-  static Duration linkTimeout(NodeSettings node) {
-    Duration link = node.requestTimeout().multipliedBy(2);
-    return link.compareTo(SHORTEST_LINK_TIMEOUT) < 0 ? SHORTEST_LINK_TIMEOUT : link;
-  }
-
   private static void log(RaftProperties raft, NodeSettings node, NodeMemory memory) {
     // An entry counts only when it is fsynced: said here, so that no default can change it.
     RaftServerConfigKeys.Log.setUseMemory(raft, false);
@@ -99,7 +90,8 @@ public final class RaftSettings {
         raft, TimeDuration.valueOf(0, TimeUnit.MILLISECONDS));
     // AppendsInTurn does the work that this setting leaves undone.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(raft, false);
-    RaftServerConfigKeys.Log.setSegmentSizeMax(raft, SizeInBytes.valueOf(SEGMENT_BYTES));
+    RaftServerConfigKeys.Log.setSegmentSizeMax(
+        raft, SizeInBytes.valueOf(NodeSettings.SEGMENT_BYTES));
     // Smaller steps change neither speed nor bytes with many writers, and cost a lone writer more.
     RaftServerConfigKeys.Log.setPreallocatedSize(
         raft, SizeInBytes.valueOf(node.profile().preallocatedBytes()));
@@ -118,10 +110,10 @@ public final class RaftSettings {
   private static void sizes(RaftProperties raft, NodeSettings node) {
     int entry = node.maxEntryBytes();
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(raft, SizeInBytes.valueOf(entry));
-    RaftServerConfigKeys.Log.setWriteBufferSize(raft, SizeInBytes.valueOf(logBufferBytes(node)));
+    RaftServerConfigKeys.Log.setWriteBufferSize(raft, SizeInBytes.valueOf(node.logBufferBytes()));
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
         raft, SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
-    GrpcConfigKeys.setMessageSizeMax(raft, SizeInBytes.valueOf(messageBytes(node)));
+    GrpcConfigKeys.setMessageSizeMax(raft, SizeInBytes.valueOf(node.messageBytes()));
     // Heartbeats overtake an append that waits its turn.
     GrpcConfigKeys.Server.setHeartbeatChannel(raft, true);
     // AppendWindow allows fewer.
@@ -135,14 +127,6 @@ public final class RaftSettings {
     // The node's own bounds come first, and report the overload before Ratis does.
     RaftServerConfigKeys.Write.setElementLimit(raft, Integer.MAX_VALUE / 2);
     RaftServerConfigKeys.Write.setByteLimit(raft, SizeInBytes.valueOf(1L << 50));
-  }
-
-  static int messageBytes(NodeSettings node) {
-    return node.maxEntryBytes() + MIB;
-  }
-
-  static long logBufferBytes(NodeSettings node) {
-    return (long) node.maxEntryBytes() + RECORD_OVERHEAD_BYTES;
   }
 
   private static void checkpoints(RaftProperties raft) {

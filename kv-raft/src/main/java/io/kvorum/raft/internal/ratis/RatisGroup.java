@@ -1,22 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.api.LogPosition;
+import io.kvorum.api.OverloadedException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.ProposalGate;
-import io.kvorum.raft.internal.member.GuardedServices;
+import io.kvorum.fsm.apply.AppliedReply;
+import io.kvorum.fsm.apply.LogReplay;
+import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.raft.RaftVoter;
+import io.kvorum.raft.internal.raft.Voters;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collection;
-import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -29,7 +45,12 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
+import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
+import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
+import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
@@ -41,13 +62,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The Raft server of one group on this replica. All methods may be called from any thread, and
- * answer from memory unless they say otherwise.
- */
-public final class GroupServer implements AppendsInTurn.Log {
+/** One group in the Ratis server of a node. */
+public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
 
-  private static final Logger LOG = LoggerFactory.getLogger(GroupServer.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
 
   private final RaftServer server;
   private final RaftServer.Division division;
@@ -56,6 +74,8 @@ public final class GroupServer implements AppendsInTurn.Log {
   private final RaftGroupId group;
   private final RaftPeerId self;
   private final RatisElection election;
+  private final @Nullable RaftPeer own;
+  private final Followers followers;
 
   /*
    * Every request gets a call id of its own and is never sent twice, so Ratis's retry cache, which
@@ -64,12 +84,21 @@ public final class GroupServer implements AppendsInTurn.Log {
   private final ClientId client = ClientId.randomId();
 
   private volatile @Nullable KnownVoters knownVoters;
+  private volatile @Nullable RaftVoter voter;
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
   private record KnownVoters(RaftConfiguration configuration, Voters voters) {}
 
-  /** Wraps a server that has been built, started or not. */
-  public GroupServer(RaftServer server, RaftGroupId group) throws IOException {
+  /**
+   * Wraps a server that has been built, started or not.
+   *
+   * @param own this replica as the settings of this start name it; null if they do not
+   */
+  public RatisGroup(
+      RaftServer server, RaftGroupId group, @Nullable RaftPeer own, Followers followers)
+      throws IOException {
+    this.own = own;
+    this.followers = followers;
     this.server = server;
     this.division = server.getDivision(group);
     if (!(division instanceof RaftClientAsynchronousProtocol clients)
@@ -83,6 +112,16 @@ public final class GroupServer implements AppendsInTurn.Log {
     this.election = new RatisElection(division);
   }
 
+  /** To be called once, as soon as the server has started; see {@link RatisVoter}. */
+  public void started(Consumer<Throwable> failed) throws IOException {
+    voter = new RatisVoter(this, failed);
+  }
+
+  @Override
+  public RaftVoter voter() {
+    return Objects.requireNonNull(voter, "the server has not started");
+  }
+
   RaftServer.Division division() {
     return division;
   }
@@ -91,20 +130,17 @@ public final class GroupServer implements AppendsInTurn.Log {
     return election;
   }
 
-  /** This replica. */
+  @Override
   public String self() {
     return self.toString();
   }
 
-  /** The id of the group. */
+  @Override
   public UUID group() {
     return group.getUuid();
   }
 
-  /**
-   * The leader this replica knows of. A replica that cannot stand for election forgets a silent
-   * leader, too.
-   */
+  @Override
   public Optional<String> leader() {
     boolean missesLeader =
         election.isTimerHeld()
@@ -114,17 +150,16 @@ public final class GroupServer implements AppendsInTurn.Log {
     return Optional.ofNullable(leader).map(RaftPeerId::toString);
   }
 
-  /** Whether this replica has been elected, ready or not. */
+  @Override
   public boolean isElected() {
     return division.getInfo().isLeader();
   }
 
-  /** Whether this replica leads and has committed an entry of its own term. */
+  @Override
   public boolean isReadyLeader() {
     return division.getInfo().isLeader() && division.getInfo().isLeaderReady();
   }
 
-  /** The term, which may not be durable yet. */
   @Override
   public long term() {
     return division.getInfo().getCurrentTerm();
@@ -135,15 +170,12 @@ public final class GroupServer implements AppendsInTurn.Log {
     return division.getRaftLog();
   }
 
-  /** Index of the last log entry that this replica knows to be committed. */
+  @Override
   public long commitIndex() {
     return division.getRaftLog().getLastCommittedIndex();
   }
 
-  /**
-   * The commit index of each member, as far as this replica has heard; it lags by a heartbeat or
-   * so.
-   */
+  @Override
   public SortedMap<String, Long> commits() {
     SortedMap<String, Long> commits = new TreeMap<>();
     others().forEach(peer -> commits.put(peer, 0L));
@@ -153,17 +185,11 @@ public final class GroupServer implements AppendsInTurn.Log {
     return commits;
   }
 
-  /** The highest index that this replica knows to be committed, here or elsewhere. */
-  public long highestCommit() {
-    return Collections.max(commits().values());
-  }
-
-  /** Index of the first entry the log holds. */
+  @Override
   public long firstIndex() {
     return division.getRaftLog().getStartIndex();
   }
 
-  /** Index of the last entry the log holds. */
   @Override
   public long lastIndex() {
     return division.getRaftLog().getNextIndex() - 1;
@@ -180,6 +206,17 @@ public final class GroupServer implements AppendsInTurn.Log {
   }
 
   @Override
+  public boolean holds(LogPosition position) {
+    return holds(TermIndex.valueOf(position.term(), position.index()));
+  }
+
+  @Override
+  public LogReplay.@Nullable Entry entry(long index) throws IOException {
+    LogEntryProto entry = log().get(index);
+    return entry == null ? null : LogReplay.Entry.of(entry);
+  }
+
+  @Override
   public void commit(long index) {
     boolean unused = division.getRaftLog().updateCommitIndex(index, term(), false);
   }
@@ -189,7 +226,7 @@ public final class GroupServer implements AppendsInTurn.Log {
     return election.appendsUnderWay();
   }
 
-  /** The current voters. */
+  @Override
   public Voters voters() {
     RaftConfiguration now = division.getRaftConf();
     KnownVoters known = knownVoters;
@@ -201,33 +238,123 @@ public final class GroupServer implements AppendsInTurn.Log {
     return known.voters();
   }
 
-  /** Whether the log names this replica as a member without a vote. */
-  public boolean isLearner() {
-    return ids(division.getRaftConf().getCurrentPeers(RaftPeerRole.LISTENER)).contains(self());
+  @Override
+  public Configuration configuration() {
+    RaftConfiguration now = division.getRaftConf();
+    return new Configuration(
+        now.getLogEntryIndex(),
+        addresses(now.getCurrentPeers()),
+        addresses(now.getCurrentPeers(RaftPeerRole.LISTENER)),
+        addresses(now.getPreviousPeers()),
+        addresses(now.getPreviousPeers(RaftPeerRole.LISTENER)));
   }
 
-  /** How long a replica waits for its leader at the least, in milliseconds. */
+  private SortedMap<String, String> addresses(Collection<RaftPeer> peers) {
+    SortedMap<String, String> addresses = new TreeMap<>();
+    for (RaftPeer peer : peers) {
+      addresses.put(
+          peer.getId().toString(),
+          own != null && peer.equals(own) ? own.getAddress() : services().address(peer));
+    }
+    return addresses;
+  }
+
+  private GuardedServices services() {
+    return (GuardedServices) server.getServerRpc();
+  }
+
+  @Override
+  public CompletableFuture<Void> change(
+      Configuration from, SortedMap<String, String> voters, SortedMap<String, String> learners) {
+    RaftConfiguration now = division.getRaftConf();
+    if (!addresses(now.getCurrentPeers()).equals(from.voters())
+        || !addresses(now.getCurrentPeers(RaftPeerRole.LISTENER)).equals(from.learners())) {
+      return CompletableFuture.failedFuture(
+          new IOException(
+              "the members have changed meanwhile: they are " + configuration().voters()));
+    }
+    SetConfigurationRequest.Arguments arguments =
+        SetConfigurationRequest.Arguments.newBuilder()
+            .setServersInCurrentConf(List.copyOf(now.getCurrentPeers()))
+            .setServersInNewConf(peers(voters, RaftPeerRole.FOLLOWER))
+            .setListenersInCurrentConf(List.copyOf(now.getCurrentPeers(RaftPeerRole.LISTENER)))
+            .setListenersInNewConf(peers(learners, RaftPeerRole.LISTENER))
+            .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+            .build();
+    SetConfigurationRequest request =
+        new SetConfigurationRequest(client, self, group, CallId.getAndIncrement(), arguments);
+    return DaemonCall.of(() -> server.setConfigurationAsync(request)).handle(RatisGroup::changed);
+  }
+
+  private static @Nullable Void changed(
+      @Nullable RaftClientReply reply, @Nullable Throwable error) {
+    Throwable cause = failure(reply, error);
+    if (cause == null) {
+      return null;
+    } else if (cause instanceof ReconfigurationInProgressException) {
+      throw new UnavailableException(CHANGE_UNDER_WAY, cause);
+    }
+    // Ratis 3.3.0 keeps appenders of members that left under this leader, and stops those of a
+    // change that failed; under the next leader all is new.
+    boolean needsLeader =
+        cause instanceof IllegalStateException || cause instanceof ReconfigurationTimeoutException;
+    throw new CompletionException(needsLeader ? new NeedsNewLeaderException(cause) : cause);
+  }
+
+  /* Ratis reports a failure in its reply, or fails the future. */
+  private static @Nullable Throwable failure(
+      @Nullable RaftClientReply reply, @Nullable Throwable error) {
+    if (error != null) {
+      return CompletionCause.of(error);
+    }
+    return reply == null || reply.isSuccess()
+        ? null
+        : Objects.requireNonNullElseGet(
+            reply.getException(), () -> new IOException("refused: " + reply));
+  }
+
+  private static List<RaftPeer> peers(Map<String, String> addresses, RaftPeerRole role) {
+    return addresses.entrySet().stream()
+        .map(
+            m ->
+                RaftPeer.newBuilder()
+                    .setId(m.getKey())
+                    .setAddress(m.getValue())
+                    .setStartupRole(role)
+                    .build())
+        .toList();
+  }
+
+  @Override
+  public Optional<Progress> progress(String follower) {
+    return followers
+        .find(group(), follower)
+        .filter(found -> isElected())
+        .map(found -> new Progress(found.matchIndex(), found.silentMillis(), found.trouble()));
+  }
+
+  @Override
+  public ConcurrentMap<String, String> heldBack() {
+    return followers.heldBack(group());
+  }
+
+  @Override
   public int electionMinMillis() {
     return division.properties().minRpcTimeoutMs();
   }
 
-  /** How long a replica waits for its leader at the most, in milliseconds. */
+  @Override
   public int electionMaxMillis() {
     return division.properties().maxRpcTimeoutMs();
   }
 
-  /** The voters that this replica, the leader, has not heard from for the given time. */
+  @Override
   public Set<String> silentSince(long millis) {
     return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
         .filter(follower -> follower.getLastRpcElapsedTimeMs() > millis)
         .map(follower -> follower.getId().getId().toStringUtf8())
         .filter(voters().current()::contains)
         .collect(Collectors.toSet());
-  }
-
-  /** How many entries of this replica's log a peer is not known to have committed. */
-  public long entriesBehind(String peer) {
-    return lastIndex() - commitOf(peer);
   }
 
   /* A peer's commit index, as far as this replica has heard; 0 if it has not. */
@@ -240,20 +367,11 @@ public final class GroupServer implements AppendsInTurn.Log {
     return 0;
   }
 
-  /**
-   * Replaces Raft's own connections to a peer. While a host is away gRPC's backoff grows, up to two
-   * minutes, and no request for a vote reaches the host until the backoff ends.
-   */
+  /* While a host is away the backoff of gRPC grows up to two minutes, and no request for a vote
+   * reaches the host until it ends. */
+  @Override
   public void redial(String peer) {
-    ((GuardedServices) server.getServerRpc()).redial(RaftPeerId.valueOf(peer));
-  }
-
-  /** The current voters, without this replica. */
-  public Set<String> others() {
-    return division.getRaftConf().getCurrentPeers().stream()
-        .map(peer -> peer.getId().toString())
-        .filter(peer -> !peer.equals(self()))
-        .collect(Collectors.toSet());
+    services().redial(RaftPeerId.valueOf(peer));
   }
 
   /** Hands this replica a heartbeat of its leader that did not come by Ratis's own service. */
@@ -262,23 +380,18 @@ public final class GroupServer implements AppendsInTurn.Log {
     return questions.appendEntriesAsync(heartbeat);
   }
 
-  /** Whether the server still runs. */
   @Override
   public boolean isAlive() {
     return division.getInfo().isAlive();
   }
 
-  /** Whether the server is closed, and nothing of it runs any more. */
+  @Override
   public boolean hasStopped() {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED;
   }
 
-  /**
-   * Proposes a command to this replica as the leader. Never throws. The future completes on one of
-   * Ratis's threads when the command is applied here, or when the server lets go of it; the gate
-   * tells whether it went into the log.
-   */
-  public CompletableFuture<RaftClientReply> propose(ProposalGate command) {
+  @Override
+  public CompletableFuture<Reply> propose(ProposalGate command) {
     RaftClientRequest request =
         RaftClientRequest.newBuilder()
             .setClientId(client)
@@ -289,33 +402,42 @@ public final class GroupServer implements AppendsInTurn.Log {
             .setType(RaftClientRequest.writeRequestType())
             .build();
     try {
-      return submissions.submitClientRequestAsync(request);
+      return submissions.submitClientRequestAsync(request).handle(RatisGroup::applied);
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  /**
-   * Asks this replica, the leader, to hand leadership over, to any member when the peer is null.
-   */
-  public CompletableFuture<RaftClientReply> transferLeadership(
-      @Nullable String peer, long timeoutMillis) {
-    TransferLeadershipRequest request =
-        new TransferLeadershipRequest(
-            client,
-            self,
-            group,
-            CallId.getAndIncrement(),
-            peer == null ? null : RaftPeerId.valueOf(peer),
-            timeoutMillis);
-    return DaemonCall.of(() -> server.transferLeadershipAsync(request));
+  private static Reply applied(@Nullable RaftClientReply reply, @Nullable Throwable error) {
+    Throwable cause = failure(reply, error);
+    if (cause == null) {
+      return ((AppliedReply) Objects.requireNonNull(reply).getMessage()).reply();
+    } else if (cause instanceof ResourceUnavailableException) {
+      throw new OverloadedException(String.valueOf(cause.getMessage()), Duration.ofMillis(50));
+    }
+    throw new CompletionException(
+        cause instanceof StateMachineException && cause.getCause() != null
+            ? new CommandRefusedException(cause.getCause())
+            : cause);
   }
 
-  /**
-   * Has this replica, the leader, send a follower the commit index now instead of with the next
-   * heartbeat, which may be half an election timeout away. Does nothing if it does not lead, or the
-   * follower has said that it knows.
-   */
+  @Override
+  public CompletableFuture<Void> transferLeadership(String peer, long timeoutMillis) {
+    TransferLeadershipRequest request =
+        new TransferLeadershipRequest(
+            client, self, group, CallId.getAndIncrement(), RaftPeerId.valueOf(peer), timeoutMillis);
+    return DaemonCall.of(() -> server.transferLeadershipAsync(request))
+        .handle(
+            (reply, error) -> {
+              Throwable cause = failure(reply, error);
+              if (cause != null) {
+                throw new UnavailableException(String.valueOf(cause), cause);
+              }
+              return null;
+            });
+  }
+
+  @Override
   public void tellCommitIndex(String follower) {
     if (commitOf(follower) >= commitIndex()) {
       return;

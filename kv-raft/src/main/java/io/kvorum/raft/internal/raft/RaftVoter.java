@@ -1,17 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.member;
+package io.kvorum.raft.internal.raft;
 
 import io.kvorum.api.LogPosition;
 import java.io.IOException;
 import java.util.Set;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The election state of one Raft replica: term, vote and election timer. It follows Raft's rules
- * alone; {@link VoteGate} adds Kvorum's. Any thread.
+ * alone; {@code VoteGate} adds Kvorum's. Any thread.
  */
 public interface RaftVoter {
+
+  /**
+   * A request for a vote or a pre-vote.
+   *
+   * @param lastEntry of the candidate's log
+   * @param address of the candidate; null if it runs an older release
+   * @param leaderSteppedDown whether the last leader has stepped down for the candidate, which ends
+   *     all promises
+   */
+  record VoteRequest(
+      String candidate,
+      String voter,
+      long term,
+      boolean isPreVote,
+      LogPosition lastEntry,
+      @Nullable String address,
+      boolean leaderSteppedDown) {
+
+    /** The same request of a candidate that has seen the last leader step down. */
+    public VoteRequest afterStepDown() {
+      return new VoteRequest(candidate, voter, term, isPreVote, lastEntry, address, true);
+    }
+  }
+
+  /**
+   * The answer to a candidate.
+   *
+   * @param term of the voter
+   * @param isRemoved whether the voter leads, and knows that the candidate was removed
+   */
+  record Vote(boolean isGranted, long term, boolean isRemoved) {}
 
   /** The newest term that survives a loss of power. Does not block. */
   long durableTerm();
@@ -46,8 +76,8 @@ public interface RaftVoter {
   void enterTerm(long term) throws IOException;
 
   /** Answers a request for a vote or pre-vote. Term and vote are durable on return. */
-  RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException;
+  Vote vote(VoteRequest request) throws IOException;
 
   /** Refuses a request for a vote or pre-vote. Changes nothing, and does not block. */
-  RequestVoteReplyProto refuse(RequestVoteRequestProto request);
+  Vote refuse(VoteRequest request);
 }

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.api.CheckpointableStore;
+import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.internal.node.Environment;
+import io.kvorum.raft.internal.node.GroupCalls;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.ListenAddress;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
+import io.kvorum.raft.internal.rpc.Network;
+import io.kvorum.raft.internal.rpc.RpcServer;
+import io.kvorum.raft.internal.tls.Transport;
+import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.db.BlockCache;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
+import org.jspecify.annotations.Nullable;
+
+/** Ratis, gRPC and RocksDB. */
+public final class Production implements Environment {
+
+  private static final long CLOSE_SECONDS = 10;
+
+  public Production() {
+    HostProcess.protect();
+  }
+
+  @Override
+  public Network network(Transport transport) {
+    return new GrpcNetwork(transport.dialling());
+  }
+
+  @Override
+  public Raft raft(Host host, Network network, Inbox inbox) {
+    return new RatisServer(host, ((GrpcNetwork) network).dialling(), inbox);
+  }
+
+  @Override
+  public CheckpointableStore store(
+      Path directory, StoreOptions options, @Nullable BlockCache cache) {
+    return cache == null
+        ? RocksMvccStore.open(directory, options)
+        : RocksMvccStore.open(directory, options, cache);
+  }
+
+  @Override
+  public Listening listen(NodeSettings settings, GroupCalls calls, RpcServer.Handler requests) {
+    Member bound = settings.bound();
+    int unused = ListenAddress.probe(bound);
+    int longest = settings.messageBytes();
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(new InetSocketAddress(bound.host(), bound.port()))
+            .withOption(ChannelOption.SO_REUSEADDR, true)
+            .maxInboundMessageSize(longest)
+            .addService(
+                ServerServiceDefinition.builder(RaftServerProtocolServiceGrpc.SERVICE_NAME)
+                    .addMethod(
+                        RaftServerProtocolServiceGrpc.getAppendEntriesMethod(), Production::readOne)
+                    .addMethod(
+                        RaftServerProtocolServiceGrpc.getRequestVoteMethod(), Production::readOne)
+                    .build())
+            .intercept(new CallTap(calls));
+    RpcServer endpoint = RpcServer.of(requests);
+    try {
+      Server server = settings.transport().secure(endpoint.addTo(builder), longest).build().start();
+      return () -> close(server);
+    } catch (IOException e) {
+      throw ListenAddress.taken(bound, e);
+    }
+  }
+
+  private static <Q, A> ServerCall.Listener<Q> readOne(ServerCall<Q, A> call, Metadata headers) {
+    call.request(1);
+    return new ServerCall.Listener<>() {};
+  }
+
+  private static void close(Server server) {
+    try {
+      // A port that is still open after this fails the start as an address in use.
+      boolean unused = server.shutdownNow().awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

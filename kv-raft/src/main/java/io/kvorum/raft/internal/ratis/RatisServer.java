@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.ratis;
+
+import io.kvorum.raft.internal.node.Environment;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.HostedGroup;
+import io.kvorum.raft.internal.node.ListenAddress;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeSettings;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.Keepalive;
+import io.kvorum.raft.internal.rpc.Peers;
+import io.kvorum.raft.internal.rpc.RpcServer;
+import io.kvorum.raft.internal.tls.Dialling;
+import io.kvorum.raft.internal.tls.PeerIdentity;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.GroupManagementRequest;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.jspecify.annotations.Nullable;
+
+/** The one Ratis server of a node, with all its groups. Thread-safe. */
+final class RatisServer implements Environment.Raft {
+
+  private static final Duration MAX_APPEND_WAIT = Duration.ofSeconds(30);
+
+  private final Host node;
+  private final Dialling dialling;
+  private final Environment.Inbox inbox;
+  private final PortGuard guard;
+  private final Heartbeats heartbeats;
+  private final Followers followers = new Followers();
+  private final AppendsInTurn appends = new AppendsInTurn(MAX_APPEND_WAIT.toMillis());
+  private final Map<UUID, HostedGroup> hosted = new ConcurrentHashMap<>();
+  private final Map<UUID, RatisGroup> groups = new ConcurrentHashMap<>();
+  private final ClientId client = ClientId.randomId();
+
+  private volatile @Nullable Built built; // with the first group
+
+  private record Built(RaftServer server, ServerProperties properties) {}
+
+  RatisServer(Host node, Dialling dialling, Environment.Inbox inbox) {
+    this.node = node;
+    this.dialling = dialling;
+    this.inbox = inbox;
+    this.guard = new PortGuard(RpcServer.SERVICE, inbox.gates());
+    this.heartbeats =
+        new Heartbeats(
+            followers, groups::get, guard::mayPass, node.settings().electionMin().toMillis());
+  }
+
+  @Override
+  public RatisGroup add(Host host, HostedGroup group) throws IOException {
+    NodeSettings settings = host.settings();
+    RaftGroupId id = RaftGroupId.valueOf(NodeSettings.idOf(settings.cluster()));
+    RaftGroup members =
+        RaftGroup.valueOf(id, settings.members().stream().map(RatisServer::peer).toList());
+    RaftProperties properties = RaftSettings.of(settings, host.memory(), host.directory().raft());
+    hosted.put(id.getUuid(), group);
+    appends.add(id, group.stateMachine()::beforePart);
+    boolean isFirst = built == null;
+    if (isFirst) {
+      built = build(members, properties, group);
+    } else {
+      begin(members, properties);
+    }
+    RatisGroup added = new RatisGroup(server(), id, members.getPeer(server().getId()), followers);
+    groups.put(id.getUuid(), added);
+    appends.connect(id, added);
+    if (isFirst) {
+      server().start();
+    }
+    added.started(group::fail);
+    return added;
+  }
+
+  private static RaftPeer peer(Member member) {
+    return RaftPeer.newBuilder().setId(member.id()).setAddress(member.address()).build();
+  }
+
+  private Built build(RaftGroup members, RaftProperties settings, HostedGroup first)
+      throws IOException {
+    int unused =
+        ListenAddress.probe(node.settings().bound()); // Ratis says only that it could not start
+    Parameters parameters = new Parameters();
+    Appenders.guard(parameters, inbox.gates(), dialling);
+    Appenders.tell(parameters, followers);
+    RpcServer endpoint = RpcServer.of(inbox.requests());
+    // The last interceptor is asked first.
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters,
+        (builder, types) ->
+            node.settings()
+                .transport()
+                .secure(
+                    endpoint.addTo(
+                        appends
+                            .customize(builder, types)
+                            .intercept(guard)
+                            .intercept(new CallTap(inbox.calls()))),
+                    node.settings().messageBytes()));
+    ServerProperties properties =
+        new ServerProperties(
+            settings, () -> groups.values().stream().allMatch(group -> group.others().isEmpty()));
+    return new Built(
+        RaftServer.newBuilder()
+            .setServerId(RaftPeerId.valueOf(node.id()))
+            .setGroup(members)
+            .setOption(RaftStorage.StartupOption.RECOVER)
+            .setProperties(properties)
+            .setParameters(parameters)
+            .setStateMachineRegistry(id -> hosted.getOrDefault(id.getUuid(), first).stateMachine())
+            .build(),
+        properties);
+  }
+
+  private synchronized void begin(RaftGroup group, RaftProperties settings) throws IOException {
+    ServerProperties properties = Objects.requireNonNull(built).properties();
+    properties.adding(settings);
+    try {
+      RaftClientReply reply =
+          server()
+              .groupManagement(
+                  GroupManagementRequest.newAdd(
+                      client, server().getId(), CallId.getAndIncrement(), group, false));
+      if (!reply.isSuccess()) {
+        throw new IOException("the group was not taken in", reply.getException());
+      }
+    } finally {
+      properties.adding(null);
+    }
+  }
+
+  private RaftServer server() {
+    return Objects.requireNonNull(built).server();
+  }
+
+  private GuardedServices services() {
+    return (GuardedServices) server().getServerRpc();
+  }
+
+  @Override
+  public void start(Peers nodes) {
+    heartbeats.start(node.id(), nodes::ask);
+    node.scheduler()
+        .every(
+            Keepalive.PERIOD_NANOS,
+            new RaftConnections(services(), groups.values(), followers)::look);
+  }
+
+  @Override
+  public CompletableFuture<PeerAnswer> answer(PeerRequest.Heartbeats beats, PeerIdentity sender) {
+    return heartbeats.answer(beats, sender);
+  }
+
+  @Override
+  public void follow(String replica, String address) {
+    services().follow(replica, address);
+  }
+
+  @Override
+  public void remove(UUID group) throws IOException {
+    RaftGroupId id = RaftGroupId.valueOf(group);
+    RatisGroup ending = groups.remove(group);
+    if (ending != null) {
+      LogClosing.hasten(ending, node.scheduler());
+    }
+    hosted.remove(group);
+    appends.remove(id);
+    RaftClientReply unused =
+        server()
+            .groupManagement(
+                GroupManagementRequest.newRemove(
+                    client, server().getId(), CallId.getAndIncrement(), id, false, false));
+  }
+
+  @Override
+  public void close() throws IOException {
+    heartbeats.close();
+    groups.values().forEach(group -> LogClosing.hasten(group, node.scheduler()));
+    if (built != null) {
+      server().close();
+    }
+  }
+}

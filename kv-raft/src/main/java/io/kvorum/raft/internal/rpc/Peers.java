@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.rpc;
+
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import java.util.concurrent.CompletableFuture;
+
+/** The seam at the network, as a group sees it: calls to other nodes. Thread-safe. */
+public interface Peers {
+
+  /**
+   * Asks a peer, by its name, or by its address before the group is known. The future fails with
+   * {@link NeverSentException} when the peer has certainly not seen the request, with another
+   * exception when the peer may have. The future may stay open until the timeout of the connection,
+   * so the caller keeps a deadline.
+   */
+  CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request);
+}
