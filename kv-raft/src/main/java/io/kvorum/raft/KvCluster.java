@@ -12,7 +12,6 @@ import io.kvorum.raft.internal.placement.PlacementPlan;
 import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -106,7 +105,7 @@ public final class KvCluster {
    */
   public void createGroup(String name, Duration timeout) {
     KvGroups.checkName(name);
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = host.scheduler().deadline(timeout);
     checkPlaced();
     Object unused = sharding.placement(deadline); // brings the routes up to date, too
     sharding.checkNotRetired(name);
@@ -170,7 +169,7 @@ public final class KvCluster {
 
   /** The same for several nodes, none of which gets a replica of another one. */
   void drain(List<String> nodes, Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = host.scheduler().deadline(timeout);
     checkPlaced();
     nodes.forEach(this::checkNode);
     PlacementProto unused =
@@ -271,7 +270,7 @@ public final class KvCluster {
    */
   public void raiseFeatureLevel(int level, Duration timeout) {
     checkLevel(level);
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = host.scheduler().deadline(timeout);
     first.state().serving().check();
     first.level().raise(level, deadline);
   }
@@ -317,7 +316,7 @@ public final class KvCluster {
     checkPlaced();
     PlacementProto unused =
         change(
-            Deadline.after(host.settings().requestTimeout()),
+            host.scheduler().deadline(host.settings().requestTimeout()),
             catalog -> edit.apply(catalog.content().toBuilder()));
   }
 
@@ -338,7 +337,9 @@ public final class KvCluster {
   }
 
   private static void pause(Deadline deadline, String why) {
-    Waiting.pause(Math.min(POLL_NANOS, deadline.remainingNanos()), "while replicas were placed");
+    deadline
+        .ticker()
+        .pause(Math.min(POLL_NANOS, deadline.remainingNanos()), "while replicas were placed");
     if (deadline.hasPassed()) {
       throw new UnavailableException(why, null);
     }

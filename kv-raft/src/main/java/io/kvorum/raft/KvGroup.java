@@ -24,7 +24,6 @@ import io.kvorum.raft.internal.replica.Membership;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.replica.ReplicatedStoreView;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
@@ -258,7 +257,7 @@ public final class KvGroup {
 
   /** As {@link KvNode#awaitApplied}, for this group. */
   public LogPosition awaitApplied(long index, Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = replica().state().scheduler().deadline(timeout);
     Replica group = serving();
     return Waiting.until(
         deadline, group.readTimestamps().applied(index, deadline), UnavailableException::new);
@@ -281,7 +280,7 @@ public final class KvGroup {
 
   /** As {@link KvNode#checkpoint}, for this group. */
   public LogPosition checkpoint(Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = replica().state().scheduler().deadline(timeout);
     Replica group = serving();
     return Waiting.until(
         deadline, group.state().machine().checkpoint(timeout), UnavailableException::new);
@@ -355,12 +354,14 @@ public final class KvGroup {
     Replica open = running;
     if (open != null && open.state().serving().close()) {
       boolean unused =
-          Threads.call(
-              "kvorum-" + name + "-close",
-              () -> {
-                open.close();
-                return true;
-              });
+          open.state()
+              .scheduler()
+              .call(
+                  "kvorum-" + name + "-close",
+                  () -> {
+                    open.close();
+                    return true;
+                  });
     }
   }
 

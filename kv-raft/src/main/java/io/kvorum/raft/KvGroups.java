@@ -39,7 +39,6 @@ import io.kvorum.raft.internal.remote.ClientContext;
 import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.shard.GroupForks;
 import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.ArgumentChecks;
@@ -374,7 +373,8 @@ public final class KvGroups {
       known.close();
     }
     KvGroup started =
-        Threads.call("kvorum-" + host.id() + "-group", () -> startRecovered(name).orElseGet(start));
+        host.scheduler()
+            .call("kvorum-" + host.id() + "-group", () -> startRecovered(name).orElseGet(start));
     groups.put(name, started);
     return started;
   }
@@ -595,7 +595,8 @@ public final class KvGroups {
     }
     first
         .writes()
-        .awaitLevel(Request.PLACEMENT_LEVEL, Deadline.after(host.settings().requestTimeout()));
+        .awaitLevel(
+            Request.PLACEMENT_LEVEL, host.scheduler().deadline(host.settings().requestTimeout()));
     synchronized (restoring) {
       try {
         return restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));
@@ -608,7 +609,7 @@ public final class KvGroups {
   private Commit restoreLost(String name, Path source) throws IOException {
     GroupFolder scratch = GroupFolder.scratch(host.directory());
     checkLost(name);
-    Deadline lookAgain = Deadline.after(host.settings().requestTimeout());
+    Deadline lookAgain = host.scheduler().deadline(host.settings().requestTimeout());
     try {
       Commit last =
           RestoredDirectory.fillInCluster(
@@ -624,7 +625,7 @@ public final class KvGroups {
       synchronized (changes) {
         first.state().serving().check();
         Optional.ofNullable(groups.get(name)).ifPresent(old -> drop(old, false));
-        GroupFolder.of(host.directory(), name).replaceBy(scratch);
+        GroupFolder.of(host.directory(), name).replaceBy(scratch, host.scheduler());
         KvGroup unused = join(name); // it starts alone, as after a recovery
       }
       return last;
@@ -690,7 +691,7 @@ public final class KvGroups {
   private void setAside(KvGroup group) {
     drop(group, false);
     try {
-      GroupFolder.of(host.directory(), group.name()).setAside();
+      GroupFolder.of(host.directory(), group.name()).setAside(host.scheduler());
     } catch (IOException e) {
       throw failed(group.name(), e);
     }
@@ -895,7 +896,7 @@ public final class KvGroups {
   public Instant backup(Path folder) {
     ArgumentChecks.notNull(folder, "folder");
     first.state().serving().check();
-    return GroupsArchiver.once(host.id(), kept(), folder);
+    return GroupsArchiver.once(host.id(), kept(), folder, host.scheduler());
   }
 
   /**
@@ -911,7 +912,9 @@ public final class KvGroups {
     ArgumentChecks.notNull(folder, "folder");
     Backups.checkInterval(every);
     first.state().serving().check();
-    GroupsBackup kept = GroupsArchiver.keep(host.id(), kept(), folder, every, keptBackups::remove);
+    GroupsBackup kept =
+        GroupsArchiver.keep(
+            host.id(), kept(), folder, every, keptBackups::remove, host.scheduler());
     keptBackups.add(kept);
     return kept;
   }
@@ -947,17 +950,18 @@ public final class KvGroups {
 
   private CompletableFuture<Void> end(KvGroup group) {
     CompletableFuture<Void> end = new CompletableFuture<>();
-    Threads.start(
-        "kvorum-" + host.id() + "-close",
-        () -> {
-          try {
-            group.close();
-          } catch (RuntimeException | Error e) {
-            LOG.warn("{}: group {} was not closed", host.id(), group.name(), e);
-          } finally {
-            end.complete(null);
-          }
-        });
+    host.scheduler()
+        .start(
+            "kvorum-" + host.id() + "-close",
+            () -> {
+              try {
+                group.close();
+              } catch (RuntimeException | Error e) {
+                LOG.warn("{}: group {} was not closed", host.id(), group.name(), e);
+              } finally {
+                end.complete(null);
+              }
+            });
     return end;
   }
 

@@ -23,9 +23,8 @@ import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.replica.LocalStoreView;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.replica.SplitBrain;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeListener;
@@ -90,10 +89,12 @@ public final class KvNode implements AutoCloseable {
   private volatile KvGroup first;
   private volatile KvGroups groups;
   private final LocalStoreView localView;
+  private final Scheduler scheduler;
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
 
   /** Starts the node; {@code opened} gets all that it opens, and is closed with its first group. */
   KvNode(Host host, Opened opened) throws IOException {
+    this.scheduler = host.scheduler();
     this.localView = new LocalStoreView(host.privateStore(), host.reserve());
     open(host, opened);
   }
@@ -110,7 +111,7 @@ public final class KvNode implements AutoCloseable {
     AutoCloseable unused = opened.add(this::finishCallbacks);
     this.first = KvGroup.of(host.settings().cluster(), group);
     this.groups = new KvGroups(host, group.seat().port(), group);
-    RouteCalls.register(group.dispatcher(), groups, host.threads().users());
+    RouteCalls.register(group.dispatcher(), groups, host.threads().users(), scheduler);
     LOG.info(
         "{}: started at {}, with its data in {}",
         id(),
@@ -127,7 +128,8 @@ public final class KvNode implements AutoCloseable {
             host.directory().identity(),
             host.settings().bootstrap(),
             () -> groups.all().isEmpty() && backupAge().isEmpty(),
-            call -> Threads.start("kvorum-" + id() + "-join", () -> joinCaller(call, opened)))
+            call ->
+                host.scheduler().start("kvorum-" + id() + "-join", () -> joinCaller(call, opened)))
         .watch(group.seat().port().calls());
   }
 
@@ -473,7 +475,7 @@ public final class KvNode implements AutoCloseable {
     boolean isFirst = !isClosing.getAndSet(true);
     boolean unusedFirst = serving().close();
     if (isFirst) {
-      Threads.start("kvorum-" + id() + "-close", this::shutDown);
+      scheduler.start("kvorum-" + id() + "-close", this::shutDown);
     }
     if (host.threads().isOwn() || group.isOwn()) {
       return; // it is waited for itself
@@ -482,7 +484,7 @@ public final class KvNode implements AutoCloseable {
       throw new KvException("replica " + id() + " has not closed within " + CLOSE_SECONDS + " s");
     }
     if (isFirst && closed.isCompletedExceptionally()) {
-      var unused = Waiting.until(Deadline.passed(), closed, KvException::new);
+      var unused = Waiting.until(scheduler.passed(), closed, KvException::new);
     }
   }
 

@@ -402,7 +402,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   @Override
   public KvNode start() {
     NodeSettings settings = settings();
-    MemberNames.check(settings.self().id(), settings.members());
+    MemberNames.check(settings.self().id(), settings.members(), scheduler);
     String id = settings.self().id();
     if (Thread.currentThread().isInterrupted()) {
       throw new UnavailableException(
@@ -442,7 +442,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
       String address = announced != null ? announced.address() : addressOfThisHost();
       String id = idInGroup;
       if (id == null) {
-        hostId = MemberNames.idOf(MemberNames.ownHost(namePatience()));
+        hostId = MemberNames.idOf(MemberNames.ownHost(namePatience(), scheduler));
         id = DefaultId.of(dir, hostId);
       }
       self = Member.of(id, address);
@@ -517,7 +517,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
               + " the seeds, and on a shared host also peer(id). "
               + USUAL_WAY);
     }
-    return MemberNames.ownHost(namePatience()) + ":" + ports.get(0);
+    return MemberNames.ownHost(namePatience(), scheduler) + ":" + ports.get(0);
   }
 
   private Duration namePatience() {
@@ -568,7 +568,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   }
 
   private void checkLoopback(Member self) {
-    InetAddress address = MemberNames.addressOf(self, namePatience());
+    InetAddress address = MemberNames.addressOf(self, namePatience(), scheduler);
     MemberNames.warnOfLoopback(self, address);
     if (!address.isLoopbackAddress() && transport.takesPlainText() && !insecureTransport) {
       throw new InvalidArgumentException(

@@ -11,7 +11,6 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.shard.Sharding;
 import java.util.Collection;
 import java.util.HashMap;
@@ -173,7 +172,7 @@ final class Placement implements FurtherGroups {
                 .filter(node -> !node.equals(host.id()))
                 .map(
                     node ->
-                        Ticker.SYSTEM
+                        host.scheduler()
                             .orTimeout(
                                 links.ask(node, new PeerRequest.AskCondition()),
                                 answerMillis,

@@ -18,8 +18,6 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.replica.Membership;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.shard.Sharding;
 import java.time.Duration;
@@ -77,7 +75,7 @@ final class PlacementLoop {
     this.groups = groups;
     this.placement = placement;
     this.sharding = sharding;
-    this.thread = Threads.pool("kvorum-" + host.id() + "-placement", 1);
+    this.thread = host.scheduler().pool("kvorum-" + host.id() + "-placement", 1);
     this.leaderMoves =
         new LeaderMoves(host.settings().electionMax(), host.scheduler().ticker()::nanos);
     Stream.of(Step.Kind.values()).forEach(kind -> counts.put(countedAs(kind), 0L));
@@ -175,7 +173,7 @@ final class PlacementLoop {
       return;
     }
     Map<String, KvGroup> before = groups.all(); // the catalog says nothing about later ones
-    PlacementCatalog catalog = sharding.placement(Deadline.after(STEP));
+    PlacementCatalog catalog = sharding.placement(host.scheduler().deadline(STEP));
     Survey survey = placement.survey(catalog);
     catalog
         .groups()
@@ -258,7 +256,7 @@ final class PlacementLoop {
       term = first.server().term();
       silentSince.clear();
     }
-    PlacementCatalog catalog = sharding.placement(Deadline.after(STEP));
+    PlacementCatalog catalog = sharding.placement(host.scheduler().deadline(STEP));
     Survey survey = placement.survey(catalog);
     newest = survey.status();
     long now = host.scheduler().ticker().nanos();
@@ -349,7 +347,7 @@ final class PlacementLoop {
     PlacementProto content = next.build();
     if (!content.equals(catalog.content())) {
       sharding.replacePlacement(
-          new PlacementCatalog(catalog.version(), content), Deadline.after(STEP));
+          new PlacementCatalog(catalog.version(), content), host.scheduler().deadline(STEP));
     }
   }
 
@@ -427,7 +425,7 @@ final class PlacementLoop {
     }
   }
 
-  private static <T> T await(CompletableFuture<T> work) {
-    return Waiting.until(Deadline.after(STEP), work, UnavailableException::new);
+  private <T> T await(CompletableFuture<T> work) {
+    return Waiting.until(host.scheduler().deadline(STEP), work, UnavailableException::new);
   }
 }

@@ -21,6 +21,7 @@ import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.raft.internal.node.StoppedReplica;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
@@ -376,7 +377,7 @@ public final class Recovery implements AutoCloseable {
 
   private static void fork(StoppedReplica replica, String cluster, HistoryFork.Step step)
       throws IOException {
-    HistoryFork.replaceLog(replica.dir(), replica.log(), cluster, step);
+    HistoryFork.replaceLog(replica.dir(), replica.log(), cluster, step, Scheduler.SYSTEM);
   }
 
   private void endFurther(String name, StoppedReplica replica) throws IOException {

@@ -12,7 +12,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.GroupStepProto;
 import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.service.Dispatcher;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,12 +27,13 @@ final class RouteCalls {
   private RouteCalls() {}
 
   /** Adds the handlers to the dispatcher of the first group; they run on threads that may wait. */
-  static void register(Dispatcher dispatcher, KvGroups groups, Executor threads) {
+  static void register(Dispatcher dispatcher, KvGroups groups, Executor threads, Ticker ticker) {
     dispatcher.onCall(
         KindCase.CLUSTER_STATUS,
         threads,
         call -> ResultProto.newBuilder().putAllFacts(groups.cluster().status().lines()));
-    dispatcher.onCall(KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment()));
+    dispatcher.onCall(
+        KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment(), ticker));
     dispatcher.onCall(KindCase.GROUP_STEP, threads, call -> take(groups, call.getGroupStep()));
     dispatcher.onCall(KindCase.DRAIN, threads, call -> drain(groups.cluster(), call.getDrain()));
     dispatcher.onCall(
@@ -94,11 +95,11 @@ final class RouteCalls {
     return result;
   }
 
-  private static ResultProto.Builder moment(KeptGroups groups, boolean isWanted) {
+  private static ResultProto.Builder moment(KeptGroups groups, boolean isWanted, Ticker ticker) {
     ResultProto.Builder result = ResultProto.newBuilder();
     Collection<String> routed = groups.routed();
     if (isWanted) {
-      Moment moment = groups.moment(Deadline.after(groups.timeout()));
+      Moment moment = groups.moment(ticker.deadline(groups.timeout()));
       result.setTimestamp(moment.ts()).setOldest(moment.firstTs());
       routed = moment.groups();
     }

@@ -22,6 +22,7 @@ import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -200,7 +201,8 @@ class GroupRecoveryTest {
           };
 
       Instant unused =
-          GroupsArchiver.once("n1", afterFirstMoment(groups.kept(), loseFilesOfB), backups);
+          GroupsArchiver.once(
+              "n1", afterFirstMoment(groups.kept(), loseFilesOfB), backups, Scheduler.SYSTEM);
 
       assertThat(BackupFolder.verify(backups).problems()).isEmpty();
     }

@@ -10,6 +10,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.internal.remote.RemoteReplica;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tool.RemoteCluster;
 import java.io.InputStream;
@@ -60,7 +61,7 @@ public final class RunningMember implements KeySpace {
   public static RunningMember reach(
       List<String> addresses, Dialling dialling, @Nullable String group) {
     return new RunningMember(
-        new RemoteCluster(addresses, dialling, TIMEOUT, true),
+        new RemoteCluster(addresses, dialling, TIMEOUT, true, Scheduler.SYSTEM),
         group,
         group == null,
         cluster -> cluster.kv(group));
@@ -69,7 +70,10 @@ public final class RunningMember implements KeySpace {
   /** As {@link #reach}, for the sharded store. */
   static RunningMember reachSharded(List<String> addresses, Dialling dialling) {
     return new RunningMember(
-        new RemoteCluster(addresses, dialling, TIMEOUT, true), null, false, RemoteCluster::sharded);
+        new RemoteCluster(addresses, dialling, TIMEOUT, true, Scheduler.SYSTEM),
+        null,
+        false,
+        RemoteCluster::sharded);
   }
 
   /** The member. */

@@ -9,6 +9,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.member.MemberOptions;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.backup.CommitTimes;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tool.RunningGroup;
 import io.kvorum.raft.internal.tool.RunningRoutes;
 import java.util.Arrays;
@@ -224,7 +225,7 @@ public final class GroupsCommand {
 
   private static int with(MemberOptions nodes, Consumer<RunningRoutes> work) {
     try (RunningGroup running = nodes.connect()) {
-      work.accept(new RunningRoutes(running, nodes.timeout()));
+      work.accept(new RunningRoutes(running, nodes.timeout(), Scheduler.SYSTEM));
     }
     return 0;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tool.RunningGroup;
 import io.kvorum.raft.internal.tool.RunningRoutes;
 import java.util.List;
@@ -33,7 +34,7 @@ public final class DrainCommand implements Runnable {
   @Override
   public void run() {
     try (RunningGroup running = nodes.connect()) {
-      new RunningRoutes(running, nodes.timeout()).drain(ids, undo);
+      new RunningRoutes(running, nodes.timeout(), Scheduler.SYSTEM).drain(ids, undo);
     }
   }
 }

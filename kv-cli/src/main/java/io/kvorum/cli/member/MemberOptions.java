@@ -3,6 +3,7 @@ package io.kvorum.cli.member;
 
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.TlsFiles;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tool.RunningGroup;
 import java.time.Duration;
 import java.util.List;
@@ -41,6 +42,6 @@ public final class MemberOptions {
 
   /** The group that the option selects. */
   RunningGroup connect(GroupOption group) {
-    return new RunningGroup(addresses, timeout(), tls.dialling(), group.name());
+    return new RunningGroup(addresses, timeout(), tls.dialling(), group.name(), Scheduler.SYSTEM);
   }
 }

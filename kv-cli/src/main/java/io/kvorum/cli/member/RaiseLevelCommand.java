@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tool.RunningGroup;
 import io.kvorum.raft.internal.tool.RunningRoutes;
 import picocli.CommandLine.Command;
@@ -27,7 +28,7 @@ public final class RaiseLevelCommand implements Runnable {
   @Override
   public void run() {
     try (RunningGroup running = nodes.connect()) {
-      new RunningRoutes(running, nodes.timeout()).raiseFeatureLevel(level);
+      new RunningRoutes(running, nodes.timeout(), Scheduler.SYSTEM).raiseFeatureLevel(level);
     }
   }
 }

@@ -4,6 +4,7 @@ package io.kvorum.raft.backup;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.raft.internal.backup.Folders;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.check.StoreCheck;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,6 +65,6 @@ public final class BackupFolder {
    * @throws StoreLockedException if a full backup is still being written after ten seconds
    */
   public static List<Path> prune(Path folder, int keep, Duration olderThan) {
-    return Folders.prune(folder, keep, olderThan);
+    return Folders.prune(folder, keep, olderThan, Scheduler.SYSTEM);
   }
 }

@@ -12,6 +12,7 @@ import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -81,7 +82,8 @@ final class DamagedSourceTest {
           @Override
           public void close() {}
         };
-    assertThatThrownBy(() -> Backups.write(checkpoint, target, Cancellation.NEVER))
+    assertThatThrownBy(
+            () -> Backups.write(checkpoint, target, Cancellation.NEVER, Scheduler.SYSTEM))
         .isInstanceOf(StoreCorruptException.class)
         .hasMessageContaining(table.getFileName() + " is damaged: checksum mismatch");
     assertThat(Folders.find(target, ".*checkpoint.*")).isEmpty();

@@ -32,6 +32,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.raft.internal.tool.RemoteCluster;
@@ -307,14 +308,24 @@ class AccessTest {
 
   private byte @Nullable [] get(int client, int member) {
     try (RemoteCluster cluster =
-        new RemoteCluster(List.of(at(member)), dialling(client), Duration.ofSeconds(10), false)) {
+        new RemoteCluster(
+            List.of(at(member)),
+            dialling(client),
+            Duration.ofSeconds(10),
+            false,
+            Scheduler.SYSTEM)) {
       return cluster.kv(null).get(KEY);
     }
   }
 
   private void put(int client, int member, int bytes) {
     try (RemoteCluster cluster =
-        new RemoteCluster(List.of(at(member)), dialling(client), Duration.ofSeconds(10), false)) {
+        new RemoteCluster(
+            List.of(at(member)),
+            dialling(client),
+            Duration.ofSeconds(10),
+            false,
+            Scheduler.SYSTEM)) {
       cluster.kv(null).put(KEY, new byte[bytes]);
     }
   }

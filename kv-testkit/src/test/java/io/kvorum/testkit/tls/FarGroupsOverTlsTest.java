@@ -12,6 +12,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tool.RunningGroup;
 import io.kvorum.raft.internal.tool.RunningRoutes;
 import io.kvorum.testkit.FreePorts;
@@ -83,8 +84,11 @@ final class FarGroupsOverTlsTest {
   private RunningRoutes.Shown routes(TestAuthority authority, String host, String address) {
     try (RunningGroup nodes =
         new RunningGroup(
-            List.of(address), PATIENCE, options(authority, host).transport().dialling())) {
-      return new RunningRoutes(nodes, PATIENCE).ranges();
+            List.of(address),
+            PATIENCE,
+            options(authority, host).transport().dialling(),
+            Scheduler.SYSTEM)) {
+      return new RunningRoutes(nodes, PATIENCE, Scheduler.SYSTEM).ranges();
     }
   }
 }

@@ -11,7 +11,6 @@ import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.Commands;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.StoredRecords;
@@ -90,7 +89,12 @@ public final class BackupBlobs {
    * @return the blobs that neither the folder nor a replica has
    */
   static Set<Blob> add(
-      Set<Blob> wanted, Source source, Path folder, Path directory, Cancellation cancel)
+      Set<Blob> wanted,
+      Source source,
+      Path folder,
+      Path directory,
+      Cancellation cancel,
+      Ticker ticker)
       throws IOException {
     Set<Blob> lost = new LinkedHashSet<>();
     if (wanted.isEmpty()) {
@@ -104,7 +108,7 @@ public final class BackupBlobs {
       }
       Path file = directory.resolve(blob.sha256());
       if (find(blob, List.of(directory)).isEmpty() && !isLinked(blob, earlier, file)) {
-        long begin = Ticker.SYSTEM.nanos();
+        long begin = ticker.nanos();
         Optional<byte[]> content = fetch(blob, source);
         if (content.isEmpty()) {
           content = find(blob, earlier);
@@ -114,7 +118,7 @@ public final class BackupBlobs {
         } else {
           DurableFiles.replace(file, content.get());
         }
-        Threads.park(PAUSES * (Ticker.SYSTEM.nanos() - begin));
+        ticker.park(PAUSES * (ticker.nanos() - begin));
       }
     }
     DurableFiles.sync(directory);

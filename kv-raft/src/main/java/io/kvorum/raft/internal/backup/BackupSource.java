@@ -19,6 +19,7 @@ import io.kvorum.raft.internal.blob.BlobSource;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -57,6 +58,7 @@ public final class BackupSource implements LogSource {
   private final Cancellation closing;
   private final BlobSource parts;
   private final BlobReaders readers;
+  private final Ticker ticker;
 
   private volatile boolean hasAwaitedHistory;
   private volatile BooleanSupplier isSpread = () -> false;
@@ -76,7 +78,8 @@ public final class BackupSource implements LogSource {
       BooleanSupplier isReady,
       Cancellation closing,
       BlobSource parts,
-      BlobReaders readers) {
+      BlobReaders readers,
+      Ticker ticker) {
     this.stateMachine = stateMachine;
     this.log = log;
     this.store = store;
@@ -85,6 +88,7 @@ public final class BackupSource implements LogSource {
     this.closing = closing;
     this.parts = parts;
     this.readers = readers;
+    this.ticker = ticker;
   }
 
   void refuseAloneWhen(BooleanSupplier spread) {
@@ -120,13 +124,13 @@ public final class BackupSource implements LogSource {
    */
   @Override
   public Lineage lineage() {
-    Deadline deadline = Deadline.after(HISTORY_TIMEOUT);
+    Deadline deadline = ticker.deadline(HISTORY_TIMEOUT);
     Lineage lineage = Lineage.of(store);
     while (lineage.current().isEmpty()
         && !hasAwaitedHistory
         && !deadline.hasPassed()
         && !closing.isCancelled()) {
-      Waiting.pause(POLL_NANOS, "before a backup");
+      ticker.pause(POLL_NANOS, "before a backup");
       lineage = Lineage.of(store);
     }
     hasAwaitedHistory = true;
@@ -184,7 +188,7 @@ public final class BackupSource implements LogSource {
     if (!hasCheckpoint(index)) {
       CompletableFuture<LogPosition> taken = stateMachine.checkpoint(CHECKPOINT_TIMEOUT);
       if (Waiting.untilDone(taken, ANSWER_SECONDS)) {
-        LogPosition unused = Waiting.until(Deadline.passed(), taken, UnavailableException::new);
+        LogPosition unused = Waiting.until(ticker.passed(), taken, UnavailableException::new);
       }
     }
     return hasCheckpoint(index);
@@ -258,7 +262,7 @@ public final class BackupSource implements LogSource {
   @Override
   public InputStream open(Blob part) {
     return new ByteArrayInputStream(
-        parts.find(part, Deadline.after(PART_TIMEOUT)).orElse(new byte[0]));
+        parts.find(part, ticker.deadline(PART_TIMEOUT)).orElse(new byte[0]));
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.codec.StoreKeys;
@@ -31,15 +32,18 @@ final class BackupWriter implements CheckpointExport.Note {
   private final CheckpointExport.Source checkpoint;
   private final Path folder;
   private final Cancellation cancel;
+  private final Ticker ticker;
 
   // The timestamp of the new backup.
   private long timestamp;
   private Set<Blob> lost = Set.of();
 
-  BackupWriter(CheckpointExport.Source checkpoint, Path folder, Cancellation cancel) {
+  BackupWriter(
+      CheckpointExport.Source checkpoint, Path folder, Cancellation cancel, Ticker ticker) {
     this.checkpoint = checkpoint;
     this.folder = folder;
     this.cancel = cancel;
+    this.ticker = ticker;
   }
 
   Backup write() throws IOException {
@@ -73,7 +77,8 @@ final class BackupWriter implements CheckpointExport.Note {
               part -> checkpoint.open(BackupBlobs.path(part)),
               folder,
               BackupBlobs.directory(Objects.requireNonNull(database.getParent())),
-              cancel);
+              cancel,
+              ticker);
       List<byte[]> keys =
           lost.isEmpty()
               ? List.of()

@@ -8,6 +8,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.io.IOException;
@@ -29,13 +30,15 @@ public final class Backups implements Archivable, AutoCloseable {
 
   private final String replica;
   private final BackupSource source;
+  private final Scheduler scheduler;
   private final Set<LogArchiver> open = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Instant restorable; // written under this
   private volatile @Nullable Instant firstKept; // likewise
 
-  public Backups(String replica, BackupSource source) {
+  public Backups(String replica, BackupSource source, Scheduler scheduler) {
     this.replica = replica;
     this.source = source;
+    this.scheduler = scheduler;
   }
 
   /**
@@ -47,9 +50,9 @@ public final class Backups implements Archivable, AutoCloseable {
    */
   public Backup take(Path folder) {
     source.checkAlone();
-    Instant begin = Ticker.SYSTEM.now();
+    Instant begin = scheduler.now();
     boolean isCurrent = source.isReady();
-    Backup backup = write(source.open(), folder, source.closing());
+    Backup backup = write(source.open(), folder, source.closing(), scheduler);
     restores(isCurrent ? begin : backup.time());
     return backup;
   }
@@ -63,9 +66,10 @@ public final class Backups implements Archivable, AutoCloseable {
   /**
    * Writes a checkpoint into a folder, as {@link #take(Path)} does, and releases the checkpoint.
    */
-  public static Backup write(CheckpointExport.Source checkpoint, Path folder, Cancellation cancel) {
+  public static Backup write(
+      CheckpointExport.Source checkpoint, Path folder, Cancellation cancel, Ticker ticker) {
     try (checkpoint) {
-      return new BackupWriter(checkpoint, folder, cancel).write();
+      return new BackupWriter(checkpoint, folder, cancel, ticker).write();
     } catch (IOException e) {
       throw new KvException(
           "the backup was not written to " + folder + ": " + DiskError.reason(e), e);
@@ -101,7 +105,7 @@ public final class Backups implements Archivable, AutoCloseable {
     FolderOwner.checkKind(folder, false);
     expect();
     LogArchiver kept =
-        new LogArchiver(replica, source, folder, every, check, whenKept, open::remove);
+        new LogArchiver(replica, source, folder, every, check, whenKept, open::remove, scheduler);
     open.add(kept);
     kept.start();
     return kept;
@@ -116,14 +120,14 @@ public final class Backups implements Archivable, AutoCloseable {
   public Optional<Duration> age() {
     return Optional.ofNullable(restorable)
         .or(() -> Optional.ofNullable(firstKept))
-        .map(time -> Duration.between(time, Ticker.SYSTEM.now()))
+        .map(time -> Duration.between(time, scheduler.now()))
         .map(age -> age.isNegative() ? Duration.ZERO : age);
   }
 
   @Override
   public synchronized void expect() {
     if (firstKept == null) {
-      firstKept = Ticker.SYSTEM.now();
+      firstKept = scheduler.now();
     }
   }
 

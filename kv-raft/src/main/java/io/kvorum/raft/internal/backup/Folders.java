@@ -12,7 +12,6 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.check.StoreCheck;
@@ -76,7 +75,7 @@ public final class Folders {
     return StoreCheck.checkDatabase(note.database());
   }
 
-  public static List<Path> prune(Path folder, int keep, Duration olderThan) {
+  public static List<Path> prune(Path folder, int keep, Duration olderThan, Ticker ticker) {
     ArgumentChecks.notNull(folder, "folder");
     ArgumentChecks.notNull(olderThan, "olderThan");
     if (keep < 1) {
@@ -89,20 +88,19 @@ public final class Folders {
     long since =
         olderThan.isZero()
             ? MvccStore.LATEST
-            : LogTime.ofMillis(
-                Ticker.SYSTEM.epochMillis() - TimeUnit.MILLISECONDS.convert(olderThan));
+            : LogTime.ofMillis(ticker.epochMillis() - TimeUnit.MILLISECONDS.convert(olderThan));
     try {
       return Moment.areIn(folder)
-          ? Pruning.ofAllGroups(folder, keep, since)
-          : Pruning.ofGroup(folder, keep, since);
+          ? Pruning.ofAllGroups(folder, keep, since, ticker)
+          : Pruning.ofGroup(folder, keep, since, ticker);
     } catch (IOException e) {
       throw new KvException(folder + " was not pruned to the end: " + DiskError.reason(e), e);
     }
   }
 
   /** Keeps other writers out of a folder; waits a while for an active writer. */
-  static DirectoryLock awaitLock(Path folder) throws IOException {
-    Deadline deadline = Deadline.after(LOCK_TIMEOUT);
+  static DirectoryLock awaitLock(Path folder, Ticker ticker) throws IOException {
+    Deadline deadline = ticker.deadline(LOCK_TIMEOUT);
     while (true) {
       try {
         return DirectoryLock.take(folder);
@@ -110,7 +108,7 @@ public final class Folders {
         if (deadline.hasPassed()) {
           throw e;
         }
-        Waiting.pause(POLL_NANOS, "while another writer held " + folder);
+        ticker.pause(POLL_NANOS, "while another writer held " + folder);
       }
     }
   }

@@ -9,9 +9,8 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,6 +74,7 @@ public final class GroupsArchiver extends GroupsBackup {
   private final Path folder;
   private final Duration every;
   private final Consumer<GroupsArchiver> whenClosed;
+  private final Scheduler scheduler;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Thread thread;
   private final Map<String, LogArchiver> kept = new ConcurrentSkipListMap<>();
@@ -92,14 +92,16 @@ public final class GroupsArchiver extends GroupsBackup {
       Groups groups,
       Path folder,
       Duration every,
-      Consumer<GroupsArchiver> whenClosed) {
+      Consumer<GroupsArchiver> whenClosed,
+      Scheduler scheduler) {
     this.node = node;
     this.groups = groups;
     this.folder = folder;
     this.every = every;
-    this.progress = new Progress(folder);
+    this.scheduler = scheduler;
+    this.progress = new Progress(folder, scheduler);
     this.whenClosed = whenClosed;
-    this.thread = Threads.create("kvorum-" + node + "-backup", this::run);
+    this.thread = scheduler.thread("kvorum-" + node + "-backup", this::run);
   }
 
   /**
@@ -110,10 +112,11 @@ public final class GroupsArchiver extends GroupsBackup {
       Groups groups,
       Path folder,
       Duration every,
-      Consumer<GroupsArchiver> whenClosed) {
+      Consumer<GroupsArchiver> whenClosed,
+      Scheduler scheduler) {
     FolderOwner.checkKind(folder, true);
     groups.first().expect();
-    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, whenClosed);
+    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, whenClosed, scheduler);
     backup.thread.start();
     return backup;
   }
@@ -122,9 +125,10 @@ public final class GroupsArchiver extends GroupsBackup {
    * Brings the folder to a moment that is later than this call, durably on return. Takes a full
    * backup once a day.
    */
-  public static Instant once(String node, Groups groups, Path folder) {
+  public static Instant once(String node, Groups groups, Path folder, Scheduler scheduler) {
     FolderOwner.checkKind(folder, true);
-    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, Duration.ofDays(1), one -> {});
+    GroupsArchiver backup =
+        new GroupsArchiver(node, groups, folder, Duration.ofDays(1), one -> {}, scheduler);
     try {
       Instant moment = backup.follow();
       backup.awaitBackups();
@@ -172,7 +176,7 @@ public final class GroupsArchiver extends GroupsBackup {
    * restorable. */
   private void noteLastMoment() {
     if (reached != null) {
-      Deadline deadline = Deadline.after(LAST_MOMENT);
+      Deadline deadline = scheduler.deadline(LAST_MOMENT);
       try {
         reached =
             noteMoment(() -> deadline, deadline::hasPassed)
@@ -217,7 +221,8 @@ public final class GroupsArchiver extends GroupsBackup {
       await("", LogPosition.NONE, this::isClosing);
       next.keySet().forEach(name -> keepGroup(name, Moment.of(folder, name)));
       next.keySet().forEach(name -> await(name, LogPosition.NONE, this::isClosing));
-      Optional<Instant> noted = noteMoment(() -> Deadline.after(groups.timeout()), this::isClosing);
+      Optional<Instant> noted =
+          noteMoment(() -> scheduler.deadline(groups.timeout()), this::isClosing);
       if (noted.isPresent()) {
         return noted.get();
       }
@@ -239,7 +244,7 @@ public final class GroupsArchiver extends GroupsBackup {
       } else if (deadline.hasPassed()) {
         throw new UnavailableException("a replica has not come to the moment of all groups", null);
       }
-      Waiting.pause(POLL_NANOS, "while the groups were kept");
+      scheduler.pause(POLL_NANOS, "while the groups were kept");
     }
   }
 
@@ -247,7 +252,7 @@ public final class GroupsArchiver extends GroupsBackup {
   private Optional<Instant> noteMoment(Supplier<Deadline> deadline, Cancellation cancel)
       throws IOException {
     for (int tries = 0; tries < MOMENT_TRIES; tries++) {
-      Instant now = Ticker.SYSTEM.now();
+      Instant now = scheduler.now();
       Moment moment = groups.moment(deadline.get());
       if (!kept.containsKey("") || !kept.keySet().containsAll(moment.groups())) {
         return Optional.empty();
@@ -272,7 +277,7 @@ public final class GroupsArchiver extends GroupsBackup {
     findOmitted(moment);
     progress.step();
     try {
-      Moments.add(folder, moment, omitted);
+      Moments.add(folder, moment, omitted, scheduler);
     } finally {
       progress.pause();
     }
@@ -296,7 +301,7 @@ public final class GroupsArchiver extends GroupsBackup {
   private void awaitBackups() {
     for (LogArchiver group : kept.values()) {
       while (group.isBackupDue()) {
-        pause(group.backupFailure(), group.isClosed());
+        pause(group.backupFailure(), group.isClosed(), scheduler);
       }
     }
   }
@@ -306,17 +311,17 @@ public final class GroupsArchiver extends GroupsBackup {
     LogArchiver group = Objects.requireNonNull(kept.get(name));
     while (group.reached().equals(LogPosition.NONE)
         || Positions.ORDER.compare(group.reached(), position) < 0) {
-      pause(group.commitsFailure(), group.isClosed() || cancel.isCancelled());
+      pause(group.commitsFailure(), group.isClosed() || cancel.isCancelled(), scheduler);
     }
   }
 
-  private static void pause(Optional<KvException> failure, boolean hasEnded) {
+  private static void pause(Optional<KvException> failure, boolean hasEnded, Ticker ticker) {
     if (failure.isPresent()) {
       throw failure.get();
     } else if (hasEnded) {
       throw new UnavailableException("the backup ended before a group was kept", null);
     }
-    Waiting.pause(POLL_NANOS, "while the groups were kept");
+    ticker.pause(POLL_NANOS, "while the groups were kept");
   }
 
   private void letGo() {

@@ -9,6 +9,7 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Blob;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,6 +41,7 @@ final class KeptLog implements AutoCloseable {
   private final Path folder;
   private final List<LogRun> earlier;
   private final List<Path> listing;
+  private final Ticker ticker;
 
   /**
    * The files that a restore of the newest state reads, in the order in which they are checked
@@ -64,8 +66,10 @@ final class KeptLog implements AutoCloseable {
       Optional<LogReplay.Entry> lastCommand,
       Collection<Path> needed) {}
 
-  private KeptLog(RestorePlan plan, LogRun run, Collection<Path> needed, @Nullable Tip tip)
+  private KeptLog(
+      RestorePlan plan, LogRun run, Collection<Path> needed, @Nullable Tip tip, Ticker ticker)
       throws IOException {
+    this.ticker = ticker;
     this.needed = new ArrayDeque<>(needed);
     this.folder = plan.folder();
     this.run = run;
@@ -98,17 +102,18 @@ final class KeptLog implements AutoCloseable {
   }
 
   /** Begins a run after a backup. */
-  static KeptLog begin(Path folder, BackupNote base) throws IOException {
+  static KeptLog begin(Path folder, BackupNote base, Ticker ticker) throws IOException {
     return new KeptLog(
         new RestorePlan(folder),
         new LogRun(base.position(), base.backup().last(), base.history()),
         base.files(),
-        null);
+        null,
+        ticker);
   }
 
   /** Continues the newest run. */
-  static KeptLog resume(RestorePlan plan, Tip tip) throws IOException {
-    return new KeptLog(plan, tip.run(), tip.needed(), tip);
+  static KeptLog resume(RestorePlan plan, Tip tip, Ticker ticker) throws IOException {
+    return new KeptLog(plan, tip.run(), tip.needed(), tip, ticker);
   }
 
   /** Reads the commits since the newest backup; empty if further commits could not be restored. */
@@ -201,7 +206,7 @@ final class KeptLog implements AutoCloseable {
     }
     Path directory = BackupBlobs.directory(writer.file());
     Set<Blob> wanted = BackupBlobs.wanted(entry);
-    if (!BackupBlobs.add(wanted, parts, folder, directory, cancel).isEmpty()) {
+    if (!BackupBlobs.add(wanted, parts, folder, directory, cancel, ticker).isEmpty()) {
       return false;
     }
     needed.addAll(files(writer.file(), wanted));

@@ -11,6 +11,7 @@ import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Worker;
 import io.kvorum.store.DirectoryLock;
@@ -46,6 +47,7 @@ public final class LogArchiver extends ContinuousBackup {
   private final Consumer<Instant> whenKept;
   private final Consumer<LogArchiver> whenClosed;
   private final Worker worker;
+  private final Scheduler scheduler;
 
   private volatile LogPosition reached = LogPosition.NONE;
   private volatile long sinceTs; // set before a position of its run is reached
@@ -64,23 +66,26 @@ public final class LogArchiver extends ContinuousBackup {
       Duration every,
       Runnable check,
       Consumer<Instant> whenKept,
-      Consumer<LogArchiver> whenClosed) {
+      Consumer<LogArchiver> whenClosed,
+      Scheduler scheduler) {
     this.replica = replica;
     this.source = source;
     this.folder = folder;
-    this.regular = new RegularBackups(replica, source, folder, every, this::isBrokenOff);
-    this.progress = new Progress(folder);
+    this.scheduler = scheduler;
+    this.regular = new RegularBackups(replica, source, folder, every, this::isBrokenOff, scheduler);
+    this.progress = new Progress(folder, scheduler);
     this.check = check;
     this.whenKept = whenKept;
     this.whenClosed = whenClosed;
-    this.worker = new Worker("kvorum-" + replica + "-backup", this::run);
+    this.worker = scheduler.worker("kvorum-" + replica + "-backup", this::run);
   }
 
   /** Begins to archive a group of other nodes, as one of all groups. */
-  public static LogArchiver ofRemote(String node, LogSource source, Path folder, Duration every) {
+  public static LogArchiver ofRemote(
+      String node, LogSource source, Path folder, Duration every, Scheduler scheduler) {
     FolderOwner.checkKind(folder, false);
     LogArchiver kept =
-        new LogArchiver(node, source, folder, every, () -> {}, time -> {}, one -> {});
+        new LogArchiver(node, source, folder, every, () -> {}, time -> {}, one -> {}, scheduler);
     kept.start();
     return kept;
   }
@@ -165,7 +170,7 @@ public final class LogArchiver extends ContinuousBackup {
   private void follow() throws IOException {
     check.run();
     KeptLog current = open();
-    Instant now = Ticker.SYSTEM.now();
+    Instant now = scheduler.now();
     boolean isCurrent = source.isReady();
     Commit applied = source.applied();
     while (current.last().index() < applied.position().index()) {
@@ -254,9 +259,9 @@ public final class LogArchiver extends ContinuousBackup {
     Optional<KeptLog.Tip> tip = KeptLog.tip(plan, stepping(() -> isAbandoned));
     if (tip.isPresent() && goesOnAt(tip.get())) {
       BackupNote newest = plan.backups().get(plan.backups().size() - 1);
-      regular.found(ageOf(newest.path()));
+      regular.found(ageOf(newest.path(), scheduler));
       sinceTs = newest.timestamp();
-      KeptLog resumed = KeptLog.resume(plan, tip.get());
+      KeptLog resumed = KeptLog.resume(plan, tip.get(), scheduler);
       log = resumed;
       return resumed;
     }
@@ -283,8 +288,8 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   /* A replica that restarts more often than the backup interval still gets its backups. */
-  private static long ageOf(Path backup) throws IOException {
-    long millis = Ticker.SYSTEM.epochMillis() - Files.getLastModifiedTime(backup).toMillis();
+  private static long ageOf(Path backup, Ticker ticker) throws IOException {
+    long millis = ticker.epochMillis() - Files.getLastModifiedTime(backup).toMillis();
     return TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis));
   }
 
@@ -294,11 +299,11 @@ public final class LogArchiver extends ContinuousBackup {
     progress.pause();
     CheckpointExport.Source checkpoint = source.open(this::holdInstead);
     progress.step();
-    Backup backup = Backups.write(checkpoint, folder, stepping(this::isBrokenOff));
+    Backup backup = Backups.write(checkpoint, folder, stepping(this::isBrokenOff), scheduler);
     regular.found(0);
     BackupNote base = BackupNote.read(backup.path());
     sinceTs = base.timestamp();
-    KeptLog begun = KeptLog.begin(folder, base);
+    KeptLog begun = KeptLog.begin(folder, base, scheduler);
     log = begun;
     return begun;
   }

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -145,8 +146,9 @@ final class Moments {
   }
 
   /** Adds a moment, durably on return. */
-  static void add(Path folder, Moment moment, SortedSet<String> omitted) throws IOException {
-    try (DirectoryLock lock = Folders.awaitLock(folder)) {
+  static void add(Path folder, Moment moment, SortedSet<String> omitted, Ticker ticker)
+      throws IOException {
+    try (DirectoryLock lock = Folders.awaitLock(folder, ticker)) {
       refuseLaterFormat(folder);
       long end = wholeBytes(file(folder));
       ByteBuffer rest = ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(moment)).getBytes(US_ASCII));
@@ -191,8 +193,8 @@ final class Moments {
   }
 
   /** Keeps only some of the moments, durably on return. */
-  static void retain(Path folder, Predicate<Moment> stays) throws IOException {
-    try (DirectoryLock lock = Folders.awaitLock(folder)) {
+  static void retain(Path folder, Predicate<Moment> stays, Ticker ticker) throws IOException {
+    try (DirectoryLock lock = Folders.awaitLock(folder, ticker)) {
       String lines =
           new Moments(folder)
               .all.stream().filter(stays).map(Moments::line).collect(Collectors.joining());

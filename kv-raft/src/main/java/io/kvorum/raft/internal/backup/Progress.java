@@ -17,16 +17,18 @@ final class Progress {
   private static final Duration STALLED = Duration.ofSeconds(15);
 
   private final Path folder;
+  private final Ticker ticker;
   private volatile long stepNanos;
   private volatile boolean isWorking;
 
-  Progress(Path folder) {
+  Progress(Path folder, Ticker ticker) {
     this.folder = folder;
+    this.ticker = ticker;
   }
 
   /** The thread begins a short piece of work. */
   void step() {
-    stepNanos = Ticker.SYSTEM.nanos();
+    stepNanos = ticker.nanos();
     isWorking = true;
   }
 
@@ -41,7 +43,7 @@ final class Progress {
 
   /** Present if a step has lasted longer than this. */
   Optional<KvException> stall(Duration limit) {
-    return isWorking && Ticker.SYSTEM.nanos() - stepNanos > limit.toNanos()
+    return isWorking && ticker.nanos() - stepNanos > limit.toNanos()
         ? Optional.of(
             new UnavailableException(
                 "writing to "

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.backup;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -29,7 +30,8 @@ final class Pruning {
   /**
    * Prunes each group as far as the moments since a timestamp allow. Returns the deleted backups.
    */
-  static List<Path> ofAllGroups(Path folder, int keep, long since) throws IOException {
+  static List<Path> ofAllGroups(Path folder, int keep, long since, Ticker ticker)
+      throws IOException {
     Moments moments = new Moments(folder);
     Moment unused = moments.newest(MvccStore.LATEST); // refuses a folder whose end is lost
     Map<Path, Long> needed = new HashMap<>();
@@ -42,7 +44,7 @@ final class Pruning {
     List<Path> deleted = new ArrayList<>();
     Map<Path, Long> oldest = new HashMap<>();
     for (Path group : Moments.folders(folder)) {
-      deleted.addAll(ofGroup(group, keep, needed.getOrDefault(group, since)));
+      deleted.addAll(ofGroup(group, keep, needed.getOrDefault(group, since), ticker));
       new RestorePlan(group)
           .backups().stream()
               .mapToLong(BackupNote::timestamp)
@@ -53,7 +55,8 @@ final class Pruning {
         folder,
         moment ->
             moment.timestamps(folder).entrySet().stream()
-                .allMatch(group -> group.getValue() >= oldest.getOrDefault(group.getKey(), 0L)));
+                .allMatch(group -> group.getValue() >= oldest.getOrDefault(group.getKey(), 0L)),
+        ticker);
     return deleted;
   }
 
@@ -61,8 +64,8 @@ final class Pruning {
    * Keeps the given number of backups, and each moment since a timestamp. Returns the deleted
    * backups.
    */
-  static List<Path> ofGroup(Path folder, int keep, long since) throws IOException {
-    try (DirectoryLock lock = Folders.awaitLock(folder)) {
+  static List<Path> ofGroup(Path folder, int keep, long since, Ticker ticker) throws IOException {
+    try (DirectoryLock lock = Folders.awaitLock(folder, ticker)) {
       CheckpointExport.deleteUnfinished(folder);
       RestorePlan plan = new RestorePlan(folder);
       List<BackupNote> backups = plan.backups();

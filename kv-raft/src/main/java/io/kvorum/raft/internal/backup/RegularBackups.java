@@ -6,8 +6,7 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.backup.Backup;
-import io.kvorum.raft.internal.runtime.Threads;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,6 +33,7 @@ final class RegularBackups {
   private final long everyNanos;
   private final Cancellation cancel;
   private final Progress progress;
+  private final Scheduler scheduler;
 
   private volatile long lastNanos;
   private volatile long failedNanos;
@@ -44,24 +44,30 @@ final class RegularBackups {
   private @Nullable Thread writer;
 
   RegularBackups(
-      String replica, LogSource source, Path folder, Duration every, Cancellation cancel) {
+      String replica,
+      LogSource source,
+      Path folder,
+      Duration every,
+      Cancellation cancel,
+      Scheduler scheduler) {
     this.replica = replica;
     this.source = source;
     this.folder = folder;
+    this.scheduler = scheduler;
     this.everyNanos = every.toNanos();
     this.cancel = cancel;
-    this.progress = new Progress(folder);
+    this.progress = new Progress(folder, scheduler);
   }
 
   /** Records the age of the newest backup in the folder. */
   void found(long ageNanos) {
-    lastNanos = Ticker.SYSTEM.nanos() - ageNanos;
+    lastNanos = scheduler.nanos() - ageNanos;
     problem = null;
   }
 
   /** Whether the next backup is due; it may be in progress. */
   boolean isDue() {
-    return Ticker.SYSTEM.nanos() - lastNanos >= everyNanos;
+    return scheduler.nanos() - lastNanos >= everyNanos;
   }
 
   /** The reason why the last try has failed; empty if it has not. */
@@ -76,9 +82,9 @@ final class RegularBackups {
   /** Begins a backup if one is due and none is in progress. */
   void follow() {
     boolean isWriting = writer != null && writer.isAlive();
-    boolean rests = problem != null && Ticker.SYSTEM.nanos() - failedNanos < AGAIN_NANOS;
+    boolean rests = problem != null && scheduler.nanos() - failedNanos < AGAIN_NANOS;
     if (isDue() && !isWriting && !rests) {
-      Thread next = Threads.create("kvorum-" + replica + "-backup-all", this::write);
+      Thread next = scheduler.thread("kvorum-" + replica + "-backup-all", this::write);
       next.start();
       writer = next;
     }
@@ -88,8 +94,8 @@ final class RegularBackups {
     try {
       CheckpointExport.Source checkpoint = source.open();
       progress.step();
-      Backup unused = Backups.write(checkpoint, folder, this::isCancelled);
-      lastNanos = Ticker.SYSTEM.nanos();
+      Backup unused = Backups.write(checkpoint, folder, this::isCancelled, scheduler);
+      lastNanos = scheduler.nanos();
       problem = null;
     } catch (RuntimeException e) {
       if (!isCancelled()) {
@@ -110,7 +116,7 @@ final class RegularBackups {
     if (problem == null) {
       LOG.warn("{}: {}", replica, what);
     }
-    failedNanos = Ticker.SYSTEM.nanos();
+    failedNanos = scheduler.nanos();
     problem = e instanceof KvException known ? known : new KvException(what, e);
   }
 

@@ -12,7 +12,13 @@ import org.jspecify.annotations.Nullable;
 /** The readers and backups of large values on this node. The blobs that they read must stay. */
 public final class BlobReaders {
 
+  private final Ticker ticker;
+
   private final Map<Reader, Long> open = new ConcurrentHashMap<>();
+
+  public BlobReaders(Ticker ticker) {
+    this.ticker = ticker;
+  }
 
   /**
    * Keeps all blobs that are here, until the result is closed or says which blobs it reads; to be
@@ -20,7 +26,7 @@ public final class BlobReaders {
    */
   public Reader begin() {
     Reader reader = new Reader();
-    open.put(reader, Ticker.SYSTEM.nanos());
+    open.put(reader, ticker.nanos());
     return reader;
   }
 

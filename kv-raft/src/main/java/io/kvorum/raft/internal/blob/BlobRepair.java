@@ -3,9 +3,7 @@ package io.kvorum.raft.internal.blob;
 
 import io.kvorum.api.TryLaterException;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -62,6 +60,7 @@ public final class BlobRepair implements AutoCloseable {
   private final Supplier<Set<String>> groups;
   private final long fetchNanos;
   private final long deleteNanos;
+  private final Scheduler scheduler;
   private final Map<String, BlobUser> users = new ConcurrentHashMap<>();
   private final CountDownLatch closing = new CountDownLatch(1);
   private final Semaphore woken = new Semaphore(0);
@@ -84,14 +83,16 @@ public final class BlobRepair implements AutoCloseable {
       BlobReaders readers,
       Supplier<Set<String>> groups,
       Duration fetchEvery,
-      Duration deleteAfter) {
+      Duration deleteAfter,
+      Scheduler scheduler) {
     this.store = store;
     this.readers = readers;
     this.groups = groups;
+    this.scheduler = scheduler;
     this.fetchNanos = fetchEvery.toNanos();
     this.deleteNanos = deleteAfter.toNanos();
-    this.lookedNanos = Ticker.SYSTEM.nanos() - deleteNanos;
-    this.thread = Threads.create("kvorum-" + node + "-parts", this::run);
+    this.lookedNanos = scheduler.nanos() - deleteNanos;
+    this.thread = scheduler.thread("kvorum-" + node + "-parts", this::run);
   }
 
   /** Starts the thread; call once. */
@@ -129,11 +130,11 @@ public final class BlobRepair implements AutoCloseable {
 
   /* Counts the time that a scan takes, excluding waits for others. */
   private long look(BlobUser user, Consumer<Blob> visitor) {
-    long begin = Ticker.SYSTEM.nanos();
+    long begin = scheduler.nanos();
     try {
       return user.visit(visitor);
     } finally {
-      lookingNanos += Ticker.SYSTEM.nanos() - begin;
+      lookingNanos += scheduler.nanos() - begin;
     }
   }
 
@@ -142,11 +143,11 @@ public final class BlobRepair implements AutoCloseable {
   }
 
   /* Another replica may be away, or a store was just closed. No caller depends on this step. */
-  private static void attempt(Step step) {
+  private void attempt(Step step) {
     try {
       step.run();
     } catch (IOException | RuntimeException e) {
-      Threads.report(e);
+      scheduler.reportStep(e);
     }
   }
 
@@ -189,9 +190,9 @@ public final class BlobRepair implements AutoCloseable {
   private void fetchMissing(BlobUser user) {
     int failures = 0;
     for (Blob blob : user.backlog().begin(() -> missing(user))) {
-      long begin = Ticker.SYSTEM.nanos();
+      long begin = scheduler.nanos();
       try {
-        user.backlog().settle(blob, user.fetch(blob, Deadline.after(FETCH_TIMEOUT)));
+        user.backlog().settle(blob, user.fetch(blob, scheduler.deadline(FETCH_TIMEOUT)));
         failures = 0;
       } catch (TryLaterException e) {
         LOG.debug("a part of a large value is fetched later", e);
@@ -200,7 +201,7 @@ public final class BlobRepair implements AutoCloseable {
       // The repair leaves half of the disk and of the network to others, unless the replica is
       // waited for.
       if (failures == FAILURES
-          || !rest(user.backlog().isAwaited() ? 0 : Ticker.SYSTEM.nanos() - begin)) {
+          || !rest(user.backlog().isAwaited() ? 0 : scheduler.nanos() - begin)) {
         return;
       }
     }
@@ -209,7 +210,7 @@ public final class BlobRepair implements AutoCloseable {
   // ---- garbage blobs ---------------------------------------------------------------------------
 
   private void deleteUnwanted() throws IOException {
-    long now = Ticker.SYSTEM.nanos();
+    long now = scheduler.nanos();
     if (now - lookedNanos < deleteNanos || store.isEmpty()) {
       return;
     }
@@ -218,7 +219,7 @@ public final class BlobRepair implements AutoCloseable {
       Optional<long[]> wanted = wanted();
       if (wanted.isPresent()) {
         unwanted = store.find(hash -> !isIn(wanted.get(), hash));
-        lookedNanos = Ticker.SYSTEM.nanos(); // a reader begun by now may have seen more
+        lookedNanos = scheduler.nanos(); // a reader begun by now may have seen more
       }
     } else if (!readers.keepAllSince(lookedNanos)) {
       Optional<long[]> wanted = wanted();
@@ -253,7 +254,7 @@ public final class BlobRepair implements AutoCloseable {
     }
     LongStream.Builder wanted = LongStream.builder();
     for (BlobUser user : all.values()) {
-      long begun = user.catchUp(Deadline.after(CATCH_UP_TIMEOUT));
+      long begun = user.catchUp(scheduler.deadline(CATCH_UP_TIMEOUT));
       if (look(user, blob -> wanted.add(BlobReaders.digits(blob.sha256()))) <= begun) {
         return Optional.empty();
       }

@@ -9,7 +9,6 @@ import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -47,7 +46,7 @@ public final class BlobReplicator {
   private final Supplier<Voters> voters;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
   private final Supplier<? extends Map<String, String>> unreachable;
-  private final Activity others = new Activity(); // on the other replicas
+  private final Activity others; // on the other replicas
 
   /**
    * @param voters returns the current voters
@@ -65,6 +64,7 @@ public final class BlobReplicator {
     this.voters = voters;
     this.ask = ask;
     this.unreachable = unreachable;
+    this.others = new Activity(node.scheduler());
   }
 
   /**
@@ -86,7 +86,7 @@ public final class BlobReplicator {
         if (deadline.remainingNanos() <= PAUSE_NANOS) {
           throw e;
         }
-        Waiting.pause(deadline.ticker(), PAUSE_NANOS, "while the voters fetched a value");
+        deadline.ticker().pause(PAUSE_NANOS, "while the voters fetched a value");
       }
     }
   }
@@ -113,12 +113,12 @@ public final class BlobReplicator {
     node.reserve().check();
     BlobBudget.Share turn = node.turns().take(deadline);
     try {
-      long begin = Ticker.SYSTEM.nanos();
+      long begin = node.scheduler().nanos();
       Held held = new Held(Blob.of(ByteBuffer.wrap(content)), ConcurrentHashMap.newKeySet());
       spread(held, content, share, deadline);
       if (node.activity().isBusy() || others.isBusy()) {
-        long rest = REST * (Ticker.SYSTEM.nanos() - begin);
-        Waiting.pause(Math.min(rest, LONGEST_REST_NANOS), "while others were served");
+        long rest = REST * (node.scheduler().nanos() - begin);
+        node.scheduler().pause(Math.min(rest, LONGEST_REST_NANOS), "while others were served");
       }
       return held;
     } finally {
@@ -175,7 +175,7 @@ public final class BlobReplicator {
                 + failures,
             null);
       }
-      Waiting.pause(deadline.ticker(), PAUSE_NANOS, "while a part of a value was stored");
+      deadline.ticker().pause(PAUSE_NANOS, "while a part of a value was stored");
     }
   }
 

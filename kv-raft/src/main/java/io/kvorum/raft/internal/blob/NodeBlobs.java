@@ -7,7 +7,7 @@ import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Activity;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -38,7 +38,8 @@ public record NodeBlobs(
     BlobReaders readers,
     DiskReserve reserve,
     ExecutorService threads,
-    Activity activity)
+    Activity activity,
+    Scheduler scheduler)
     implements AutoCloseable {
 
   private static final int UNANSWERED = 2;
@@ -50,17 +51,19 @@ public record NodeBlobs(
    *
    * @param atOnce how many blobs of callers may be in memory
    */
-  public static NodeBlobs open(String node, LocalBlobs store, int atOnce, DiskReserve reserve) {
-    ExecutorService threads = Threads.pool("kvorum-" + node + "-blob", THREADS);
+  public static NodeBlobs open(
+      String node, LocalBlobs store, int atOnce, DiskReserve reserve, Scheduler scheduler) {
+    ExecutorService threads = scheduler.pool("kvorum-" + node + "-blob", THREADS);
     return new NodeBlobs(
         store,
         new BlobBudget(atOnce),
         new BlobBudget(THREADS),
         new ConcurrentHashMap<>(),
-        new BlobReaders(),
+        new BlobReaders(scheduler),
         reserve,
         threads,
-        new Activity());
+        new Activity(scheduler),
+        scheduler);
   }
 
   /**

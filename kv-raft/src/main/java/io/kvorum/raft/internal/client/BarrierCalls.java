@@ -29,6 +29,7 @@ public final class BarrierCalls {
 
   private final Supplier<String> leaders;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+  private final Ticker ticker;
 
   /**
    * @param leaders returns the current leader
@@ -36,9 +37,11 @@ public final class BarrierCalls {
    */
   public BarrierCalls(
       Supplier<String> leaders,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers) {
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
+      Ticker ticker) {
     this.leaders = leaders;
     this.peers = peers;
+    this.ticker = ticker;
   }
 
   /**
@@ -106,7 +109,7 @@ public final class BarrierCalls {
   }
 
   private CompletableFuture<PeerAnswer> ask(String leader, PeerRequest request, long millis) {
-    return Ticker.SYSTEM.orTimeout(peers.apply(leader, request), millis, TimeUnit.MILLISECONDS);
+    return ticker.orTimeout(peers.apply(leader, request), millis, TimeUnit.MILLISECONDS);
   }
 
   private static UnavailableException refused(String leader, PeerAnswer answer) {

@@ -10,8 +10,6 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.blob.BlobBudget;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.blob.BlobStore;
-import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -64,7 +62,7 @@ final class BlobWrite {
   }
 
   Commit run() {
-    BlobBudget.Share share = blobs.takeShare(Deadline.after(timeout));
+    BlobBudget.Share share = blobs.takeShare(writes.scheduler().deadline(timeout));
     try {
       byte[] first = read();
       if (ended) {
@@ -95,7 +93,7 @@ final class BlobWrite {
 
   private void storeNext() {
     writes.checkServing();
-    BlobBudget.Share share = blobs.takeShare(Deadline.after(timeout));
+    BlobBudget.Share share = blobs.takeShare(writes.scheduler().deadline(timeout));
     try {
       byte[] next = read();
       if (next.length > 0) {
@@ -109,7 +107,7 @@ final class BlobWrite {
 
   /* Without signs of progress the log would abandon the upload. */
   private void showProgress() {
-    long idleNanos = Ticker.SYSTEM.nanos() - referredNanos;
+    long idleNanos = writes.scheduler().nanos() - referredNanos;
     if (stored.size() >= REFERRED_AT_ONCE || idleNanos >= writes.uploadTimeToLive().toNanos() / 3) {
       refer();
     }
@@ -133,7 +131,7 @@ final class BlobWrite {
   }
 
   private void store(byte[] content, BlobBudget.Share share) {
-    stored.add(blobs.store(content, share, Deadline.after(timeout)));
+    stored.add(blobs.store(content, share, writes.scheduler().deadline(timeout)));
     length += content.length;
   }
 
@@ -143,7 +141,7 @@ final class BlobWrite {
     List<Blob> held = new ArrayList<>();
     for (BlobReplicator.Held each : stored) {
       if (!blobs.counts(each)) {
-        blobs.store(each, Deadline.after(timeout));
+        blobs.store(each, writes.scheduler().deadline(timeout));
       }
       held.add(each.blob());
     }
@@ -151,7 +149,9 @@ final class BlobWrite {
         new Request.UploadParts(upload, referred, held, writes.uploadTimeToLive().toMillis());
     Commit accepted;
     try {
-      accepted = LargeWrite.patiently(timeout, deadline -> writes.submit(request, deadline));
+      accepted =
+          LargeWrite.patiently(
+              timeout, deadline -> writes.submit(request, deadline), writes.scheduler());
     } catch (OutcomeUnknownException e) {
       throw new UnavailableException(
           "parts of the value were not accepted in time; the value was not written: "
@@ -159,7 +159,7 @@ final class BlobWrite {
           e);
     }
     upload = upload == 0 ? accepted.timestamp() : upload;
-    referredNanos = Ticker.SYSTEM.nanos();
+    referredNanos = writes.scheduler().nanos();
     referredIndex = accepted.position().index();
     referred += held.size();
     for (Blob blob : held) {
@@ -169,8 +169,9 @@ final class BlobWrite {
   }
 
   private Commit finish() {
-    blobs.awaitHeld(upload, referredIndex, Deadline.after(timeout));
+    blobs.awaitHeld(upload, referredIndex, writes.scheduler().deadline(timeout));
     Request request = target.finish(upload, referred, length, checksum);
-    return LargeWrite.patiently(timeout, deadline -> writes.submit(request, deadline));
+    return LargeWrite.patiently(
+        timeout, deadline -> writes.submit(request, deadline), writes.scheduler());
   }
 }

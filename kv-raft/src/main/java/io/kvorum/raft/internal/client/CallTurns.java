@@ -7,7 +7,6 @@ import io.kvorum.fsm.interpret.AssumedWrites;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.Turns;
 import io.kvorum.raft.internal.txn.OpenTransaction;
 import io.kvorum.raft.internal.txn.TransactionView;
@@ -44,7 +43,7 @@ final class CallTurns<S, V extends TransactionView> {
 
   private final TransactionBackend<S, V> backend;
   private final Deadline deadline;
-  private final long since = Ticker.SYSTEM.nanos();
+  private final long since;
 
   /* Null while the current run has not waited for a turn. */
   private volatile @Nullable Queued queued;
@@ -62,6 +61,7 @@ final class CallTurns<S, V extends TransactionView> {
   CallTurns(TransactionBackend<S, V> backend, Deadline deadline) {
     this.backend = backend;
     this.deadline = deadline;
+    this.since = deadline.ticker().nanos();
   }
 
   /** A body that takes longer than a turn would hold up other callers, and gain nothing. */

@@ -97,7 +97,8 @@ public final class GroupBackend
 
   @Override
   public Run open(Snapshot start, Deadline deadline) {
-    return new Run(new OpenTransaction(group.store(), writes.checks(), start.readTs()));
+    return new Run(
+        new OpenTransaction(group.store(), writes.checks(), start.readTs(), writes.scheduler()));
   }
 
   @Override

@@ -21,6 +21,7 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.PendingWrite;
@@ -154,7 +155,7 @@ public final class GroupWrites {
 
   private Commit stream(StreamedPut put, InputStream value, Duration timeout) {
     checkServing();
-    return level.has(Request.PARTS_LEVEL, Deadline.after(timeout))
+    return level.has(Request.PARTS_LEVEL, submitter.scheduler().deadline(timeout))
         ? new BlobWrite(this, parts, timeout, put, value).run()
         : new LargeWrite(this, timeout, put, value).run();
   }
@@ -308,6 +309,10 @@ public final class GroupWrites {
   /** Has a process without a replica ask for the feature level, unless it knows the newest. */
   public void askLevel(Deadline deadline) {
     boolean unused = level.has(FeatureLevel.NEWEST, deadline);
+  }
+
+  public Scheduler scheduler() {
+    return submitter.scheduler();
   }
 
   /** The checks for this node's writes. */

@@ -58,7 +58,6 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
 
   private static final byte[] NO_BYTES = {};
   private static final byte[] FIRST_KEY = {0};
-  private static final TimeObservers UNTIMED = new TimeObservers();
 
   private volatile Router router;
   private volatile Transactions transactions;
@@ -84,12 +83,12 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
 
   private Deadline deadline() {
     Deadline ofCall = end;
-    return ofCall == null ? Deadline.after(timeout) : ofCall;
+    return ofCall == null ? threads.scheduler().deadline(timeout) : ofCall;
   }
 
   /* For the steps of a call that is timed as a whole. */
   private KvClient within(Deadline deadline) {
-    return new KvClient(router, threads, UNTIMED, timeout, deadline);
+    return new KvClient(router, threads, new TimeObservers(deadline.ticker()), timeout, deadline);
   }
 
   /* Times a call until its end, and then hands it to the threads for code of users. */

@@ -12,7 +12,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.blob.BlobReaders;
 import io.kvorum.raft.internal.blob.BlobSource;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * @param blobs where the bytes are that are kept beside the log
  * @param readers of this node, whose blobs stay
  */
-public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders readers) {
+public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders readers, Ticker ticker) {
 
   private static final Duration PART_TIMEOUT = Duration.ofSeconds(30);
 
   /** These reads on the store as one call sees it. */
   LargeReads in(StoreReader ofCall) {
-    return new LargeReads(ofCall, blobs, readers);
+    return new LargeReads(ofCall, blobs, readers, ticker);
   }
 
   @Nullable LargeValue open(byte[] key, long ts) {
@@ -105,6 +105,6 @@ public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders reader
   }
 
   private byte[] read(byte[] reference) {
-    return blobs.read(Blob.decode(reference), Deadline.after(PART_TIMEOUT));
+    return blobs.read(Blob.decode(reference), ticker.deadline(PART_TIMEOUT));
   }
 }

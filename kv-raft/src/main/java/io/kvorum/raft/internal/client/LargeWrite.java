@@ -10,7 +10,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.UploadChecksum;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -62,7 +62,7 @@ public final class LargeWrite {
     List<byte[]> part = read();
     if (ended && bytes(part) <= writes.maxValueBytes()) {
       Request whole = target.whole(joined(part));
-      return patiently(timeout, deadline -> writes.submit(whole, deadline));
+      return patiently(timeout, deadline -> writes.submit(whole, deadline), writes.scheduler());
     }
     try {
       for (; !part.isEmpty(); part = ended ? List.of() : read()) {
@@ -99,7 +99,8 @@ public final class LargeWrite {
         new Request.Upload(upload, chunks, part, writes.uploadTimeToLive().toMillis());
     Commit accepted;
     try {
-      accepted = patiently(timeout, deadline -> writes.submit(request, deadline));
+      accepted =
+          patiently(timeout, deadline -> writes.submit(request, deadline), writes.scheduler());
     } catch (OutcomeUnknownException e) {
       throw new UnavailableException(
           "a part of the value was not accepted in time; the value was not written: "
@@ -116,7 +117,7 @@ public final class LargeWrite {
 
   private Commit finish() {
     Request request = target.finish(upload, chunks, length, checksum);
-    return patiently(timeout, deadline -> writes.submit(request, deadline));
+    return patiently(timeout, deadline -> writes.submit(request, deadline), writes.scheduler());
   }
 
   /** Tells the log at once that nothing more will come; otherwise the log finds out by itself. */
@@ -125,7 +126,9 @@ public final class LargeWrite {
       return;
     }
     try {
-      Object unused = writes.submit(new Request.AbortUpload(upload), Deadline.after(ABORT_TIMEOUT));
+      Object unused =
+          writes.submit(
+              new Request.AbortUpload(upload), writes.scheduler().deadline(ABORT_TIMEOUT));
     } catch (KvException e) {
       LOG.debug("what was sent of a value goes when its time is over", e);
     }
@@ -140,8 +143,8 @@ public final class LargeWrite {
    * Waits while too much is in flight, or a transaction locks the key, until the deadline; an
    * attempt refused for these reasons has changed nothing.
    */
-  static Commit patiently(Duration timeout, Way way) {
-    Deadline deadline = Deadline.after(timeout);
+  static Commit patiently(Duration timeout, Way way, Ticker ticker) {
+    Deadline deadline = ticker.deadline(timeout);
     while (true) {
       try {
         return way.submit(deadline).await();
@@ -150,12 +153,12 @@ public final class LargeWrite {
         if (deadline.remainingNanos() <= pause) {
           throw e;
         }
-        Waiting.pause(pause, "while too much was in flight");
+        ticker.pause(pause, "while too much was in flight");
       } catch (KeyLockedException e) {
         if (deadline.remainingNanos() <= LOCKED_NANOS) {
           throw e;
         }
-        Waiting.pause(LOCKED_NANOS, "while a transaction locked the key");
+        ticker.pause(LOCKED_NANOS, "while a transaction locked the key");
       }
     }
   }

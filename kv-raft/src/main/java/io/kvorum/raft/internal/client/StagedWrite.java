@@ -168,6 +168,8 @@ final class StagedWrite {
    * upload expires. */
   private void abort(long name) {
     CompletableFuture<Reply> unused =
-        submitter.submit(Commands.of(new Request.AbortUpload(name)), Deadline.after(ABORT_TIMEOUT));
+        submitter.submit(
+            Commands.of(new Request.AbortUpload(name)),
+            submitter.scheduler().deadline(ABORT_TIMEOUT));
   }
 }

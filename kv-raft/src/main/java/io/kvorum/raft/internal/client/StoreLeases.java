@@ -9,8 +9,8 @@ import io.kvorum.api.internal.LeaseReply;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.api.internal.StepResult;
 import io.kvorum.raft.internal.health.LostLeases;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.txn.RunningBody;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -25,6 +25,7 @@ public final class StoreLeases implements LeaseLog {
   private static final String ONLY_GROUP = "";
 
   private final String replica;
+  private final Ticker ticker;
   private volatile Serving serving;
   private volatile LostLeases losses;
   private final SkippedTime skipped;
@@ -36,7 +37,15 @@ public final class StoreLeases implements LeaseLog {
   /** Creates the leases of one group. */
   public StoreLeases(
       String replica, Serving serving, LostLeases losses, SkippedTime skipped, GroupWrites writes) {
-    this(replica, serving, losses, skipped, writes, keys -> List.of(ONLY_GROUP), group -> writes);
+    this(
+        replica,
+        serving,
+        losses,
+        skipped,
+        writes,
+        keys -> List.of(ONLY_GROUP),
+        group -> writes,
+        writes.scheduler());
   }
 
   private StoreLeases(
@@ -46,7 +55,8 @@ public final class StoreLeases implements LeaseLog {
       SkippedTime skipped,
       Object store,
       Function<KeyRange, List<String>> routes,
-      Function<String, GroupWrites> groups) {
+      Function<String, GroupWrites> groups,
+      Ticker ticker) {
     this.replica = replica;
     this.serving = serving;
     this.losses = losses;
@@ -54,6 +64,7 @@ public final class StoreLeases implements LeaseLog {
     this.store = store;
     this.routes = routes;
     this.groups = groups;
+    this.ticker = ticker;
   }
 
   /**
@@ -66,7 +77,7 @@ public final class StoreLeases implements LeaseLog {
       Object sharded,
       Function<KeyRange, List<String>> groupsOf,
       Function<String, GroupWrites> writesOf) {
-    return new StoreLeases(replica, serving, losses, skipped, sharded, groupsOf, writesOf);
+    return new StoreLeases(replica, serving, losses, skipped, sharded, groupsOf, writesOf, ticker);
   }
 
   /** Runs an action whenever a group says that it no longer keeps a key, which may have moved. */
@@ -95,7 +106,7 @@ public final class StoreLeases implements LeaseLog {
 
   @Override
   public CompletableFuture<LeaseReply> submit(String group, LeaseBatch batch, Duration timeout) {
-    return groups.apply(group).lease(batch, Deadline.after(timeout)).thenApply(this::noted);
+    return groups.apply(group).lease(batch, ticker.deadline(timeout)).thenApply(this::noted);
   }
 
   private LeaseReply noted(LeaseReply reply) {

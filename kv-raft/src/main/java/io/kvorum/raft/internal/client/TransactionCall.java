@@ -12,7 +12,6 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.health.Counts;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.UserCode;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.PendingWrite;
@@ -184,7 +183,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
   private Run<S, V, T> run(S start) {
     V transaction = backend.open(start, deadline);
     lastThrown = null;
-    long begun = Ticker.SYSTEM.nanos();
+    long begun = deadline.ticker().nanos();
     try {
       T result;
       try {
@@ -193,7 +192,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
             RunningBody.run(backend.store(), backend.storeId(), transaction.transaction(), body);
       } finally {
         transaction.end();
-        turns.bodyTook(Ticker.SYSTEM.nanos() - begun);
+        turns.bodyTook(deadline.ticker().nanos() - begun);
       }
       transaction.checkUnspoilt();
       return new Run<>(start, transaction, () -> result, null);

@@ -23,9 +23,10 @@ public final class ClockQuestions {
   private final GroupClock clock;
   private final Supplier<Set<String>> others;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Ticker ticker;
   private final Set<String> answered = ConcurrentHashMap.newKeySet();
-  private final long begun = Ticker.SYSTEM.nanos();
-  private long asked = begun;
+  private final long begun;
+  private long asked;
 
   /**
    * @param others the other replicas that vote
@@ -34,15 +35,19 @@ public final class ClockQuestions {
   public ClockQuestions(
       GroupClock clock,
       Supplier<Set<String>> others,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask) {
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
+      Ticker ticker) {
     this.clock = clock;
     this.others = others;
     this.ask = ask;
+    this.ticker = ticker;
+    this.begun = ticker.nanos();
+    this.asked = begun;
   }
 
   /** Takes a turn: asks if it is time, and compares the known clocks. */
   public void turn() {
-    long now = Ticker.SYSTEM.nanos();
+    long now = ticker.nanos();
     if (now - asked >= PERIOD_NANOS) {
       asked = now;
       others.get().forEach(this::ask);
@@ -53,7 +58,7 @@ public final class ClockQuestions {
   }
 
   private void ask(String replica) {
-    long now = Ticker.SYSTEM.nanos();
+    long now = ticker.nanos();
     CompletableFuture<Void> unused =
         ask.apply(replica, new PeerRequest.Clock())
             .handle(

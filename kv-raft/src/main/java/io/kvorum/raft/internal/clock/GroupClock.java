@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.clock;
 
 import io.kvorum.api.internal.SkippedTime;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -73,15 +72,8 @@ public final class GroupClock {
     }
   }
 
-  /**
-   * @param self this replica
-   * @param epochMillis this host's clock, as System.currentTimeMillis
-   */
-  public GroupClock(String self, LongSupplier epochMillis, SkippedTime skipped) {
-    this(self, epochMillis, Ticker.SYSTEM::nanos, skipped);
-  }
-
-  GroupClock(String self, LongSupplier epochMillis, LongSupplier nanoTime, SkippedTime skipped) {
+  public GroupClock(
+      String self, LongSupplier epochMillis, LongSupplier nanoTime, SkippedTime skipped) {
     this.skipped = skipped;
     this.self = self;
     this.epochMillis = epochMillis;

@@ -4,8 +4,6 @@ package io.kvorum.raft.internal.disk;
 import io.kvorum.fsm.checkpoint.CheckpointFile;
 import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Threads;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -62,8 +60,9 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
   private final StoreRepair repair;
   private final Scrubber scrubber;
   private final Runnable advance;
-  private final Job mending = new Job("damaged files are not repaired yet", this::mend);
-  private final Job reclaiming = new Job("space is not given back yet", this::reclaim);
+  private final Scheduler scheduler;
+  private final Job mending;
+  private final Job reclaiming;
 
   private volatile Optional<String> damage = Optional.empty();
   private volatile boolean closed;
@@ -73,14 +72,16 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
 
   // Guarded by this.
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
-  private long busyNanos = Ticker.SYSTEM.nanos();
+  private long busyNanos;
   private long busyBytes;
 
   /**
    * @param advance brings an entry through the log, and waits until this replica has applied it. A
    *     checkpoint is named by its position, so a new one needs a new entry.
    */
-  public FileUpkeep(StoreRepair repair, Scrubber scrubber, Runnable advance) {
+  public FileUpkeep(StoreRepair repair, Scrubber scrubber, Runnable advance, Scheduler scheduler) {
+    this.scheduler = scheduler;
+    this.busyNanos = scheduler.nanos();
     this.name = repair.server().self();
     this.store = repair.store();
     this.files = StoreFiles.of(store);
@@ -89,6 +90,8 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
     this.repair = repair;
     this.scrubber = scrubber;
     this.advance = advance;
+    this.mending = new Job("damaged files are not repaired yet", this::mend);
+    this.reclaiming = new Job("space is not given back yet", this::reclaim);
   }
 
   /** Starts the upkeep; call once. */
@@ -122,7 +125,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
   }
 
   private synchronized void look() {
-    long now = Ticker.SYSTEM.nanos();
+    long now = scheduler.nanos();
     if (Math.abs(files.writtenBytes() - busyBytes) > QUIET_BYTES) {
       busyBytes = files.writtenBytes();
       busyNanos = now;
@@ -228,16 +231,17 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
   private final class Job {
     private final String ifFailed;
     private final Work work;
-    private volatile long restedNanos = Ticker.SYSTEM.nanos();
+    private volatile long restedNanos;
     private String said = "";
 
     Job(String ifFailed, Work work) {
       this.ifFailed = ifFailed;
       this.work = work;
+      this.restedNanos = scheduler.nanos();
     }
 
     boolean hasRested() {
-      return Ticker.SYSTEM.nanos() - restedNanos >= 0;
+      return scheduler.nanos() - restedNanos >= 0;
     }
 
     void begin() {
@@ -245,12 +249,12 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
           CompletableFuture.runAsync(
               this::run,
               task -> {
-                Threads.start("kvorum-" + name + "-files", task);
+                scheduler.start("kvorum-" + name + "-files", task);
               });
     }
 
     private void run() {
-      long begin = Ticker.SYSTEM.nanos();
+      long begin = scheduler.nanos();
       try {
         work.run();
         said = "";
@@ -260,7 +264,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
           LOG.warn("{}: {}: {}", name, ifFailed, e.getMessage());
         }
       } finally {
-        long end = Ticker.SYSTEM.nanos();
+        long end = scheduler.nanos();
         restedNanos = end + Math.max(SHORTEST_REST_NANOS, RESTS * (end - begin));
       }
     }

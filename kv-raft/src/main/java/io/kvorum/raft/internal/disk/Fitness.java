@@ -5,7 +5,6 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import java.util.List;
 import java.util.Map;
@@ -97,7 +96,7 @@ public final class Fitness {
   public void start(Scheduler scheduler) {
     scheduler.every(
         TimeUnit.MILLISECONDS.toNanos(tickMillis),
-        () -> tick(TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos())));
+        () -> tick(TimeUnit.NANOSECONDS.toMillis(scheduler.nanos())));
   }
 
   /** Why this replica should not lead; empty if it may. */

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.disk;
 
 import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Threads;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,6 +21,8 @@ import java.util.function.LongSupplier;
 public final class Scrubber {
 
   private static final long BYTES_PER_SECOND = 8L << 20;
+
+  private final Scheduler scheduler;
 
   /** A shorter file costs the disk as much as one of this length. */
   private static final long LEAST_BYTES = 64L << 10;
@@ -52,7 +53,7 @@ public final class Scrubber {
    * timer.
    */
   public static Scrubber start(Scheduler scheduler, BlobStore store, ExecutorService threads) {
-    Scrubber scrubber = new Scrubber();
+    Scrubber scrubber = new Scrubber(scheduler);
     scrubber.add(
         () ->
             store.find(hash -> true).stream()
@@ -62,7 +63,9 @@ public final class Scrubber {
     return scrubber;
   }
 
-  Scrubber() {}
+  Scrubber(Scheduler scheduler) {
+    this.scheduler = scheduler;
+  }
 
   void add(Owner owner) {
     owners.add(owner);
@@ -89,7 +92,7 @@ public final class Scrubber {
       }
       bytes = checks.isEmpty() ? 0 : checks.remove().getAsLong();
     } catch (IOException | RuntimeException e) { // a group has closed or stopped meanwhile
-      Threads.report(e);
+      scheduler.reportStep(e);
     }
     long nanos = (long) (1e9 * Math.max(bytes, LEAST_BYTES) / BYTES_PER_SECOND);
     roundNanos += nanos;

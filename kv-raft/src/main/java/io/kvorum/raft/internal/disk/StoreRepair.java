@@ -11,7 +11,7 @@ import io.kvorum.fsm.checkpoint.Checkpointer;
 import io.kvorum.fsm.checkpoint.HeldCheckpoint;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -41,7 +41,8 @@ public record StoreRepair(
     DiskReserve reserve,
     Path scratch,
     Function<String, CheckpointExport.Source> copies,
-    Function<Path, RocksMvccStore> stores) {
+    Function<Path, RocksMvccStore> stores,
+    Ticker ticker) {
 
   private static final Duration APPLY_TIMEOUT = Duration.ofMinutes(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -103,7 +104,7 @@ public record StoreRepair(
   }
 
   private void approach(TwinStore twin, Cancellation cancel) throws IOException {
-    Deadline deadline = Deadline.after(APPLY_TIMEOUT);
+    Deadline deadline = ticker.deadline(APPLY_TIMEOUT);
     while (true) {
       check(cancel);
       long at = twin.store().appliedPosition().index();
@@ -115,7 +116,7 @@ public record StoreRepair(
       } else if (deadline.hasPassed()) {
         throw new IOException("this replica is " + -behind + " entries behind the copy");
       } else {
-        Waiting.pause(POLL_NANOS, "during a repair");
+        ticker.pause(POLL_NANOS, "during a repair");
       }
     }
   }

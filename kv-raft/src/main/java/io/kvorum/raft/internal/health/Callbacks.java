@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.health;
 
-import io.kvorum.raft.internal.runtime.Threads;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.observe.NodeListener;
 import java.util.HashMap;
@@ -31,6 +30,7 @@ public final class Callbacks implements AutoCloseable {
   private final DiskReserve reserve;
   private final Supplier<Optional<Throwable>> failure;
   private final Thread thread;
+  private final Scheduler scheduler;
   private volatile Supplier<? extends Map<String, Throwable>> groups = Map::of;
   private volatile Supplier<? extends Map<String, String>> groupLeaders = Map::of;
 
@@ -53,12 +53,14 @@ public final class Callbacks implements AutoCloseable {
       NodeListener listener,
       Supplier<Optional<String>> leader,
       DiskReserve reserve,
-      Supplier<Optional<Throwable>> failure) {
+      Supplier<Optional<Throwable>> failure,
+      Scheduler scheduler) {
     this.listener = listener;
     this.leader = leader;
     this.reserve = reserve;
     this.failure = failure;
-    this.thread = Threads.create("kvorum-" + node + "-listener", this::run);
+    this.scheduler = scheduler;
+    this.thread = scheduler.thread("kvorum-" + node + "-listener", this::run);
   }
 
   /**
@@ -167,9 +169,9 @@ public final class Callbacks implements AutoCloseable {
   }
 
   private synchronized void awaitNext() {
-    long end = Ticker.SYSTEM.nanos() + TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS);
+    long end = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS);
     while (!woken && !closed) {
-      long millis = TimeUnit.NANOSECONDS.toMillis(end - Ticker.SYSTEM.nanos());
+      long millis = TimeUnit.NANOSECONDS.toMillis(end - scheduler.nanos());
       if (millis <= 0) {
         break;
       }

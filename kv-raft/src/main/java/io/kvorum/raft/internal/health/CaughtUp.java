@@ -5,7 +5,6 @@ import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.read.ReadTimestamps;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
@@ -55,6 +54,7 @@ public final class CaughtUp {
   private final Parts parts;
   private final Supplier<Absence> absence;
   private final ReplicationLag delay;
+  private final Ticker ticker;
   private final AtomicBoolean asking = new AtomicBoolean();
   private final AtomicLong goal = new AtomicLong(UNKNOWN);
 
@@ -68,16 +68,17 @@ public final class CaughtUp {
       ReadTimestamps readTimestamps,
       BooleanSupplier isAdmitted,
       Parts parts,
-      Supplier<Absence> absence) {
+      Supplier<Absence> absence,
+      Ticker ticker) {
     this.server = server;
     this.applied = applied;
     this.readTimestamps = readTimestamps;
     this.isAdmitted = isAdmitted;
     this.parts = parts;
     this.absence = absence;
+    this.ticker = ticker;
     this.delay =
-        new ReplicationLag(
-            server::highestCommit, () -> applied.applied().index(), Ticker.SYSTEM::nanos);
+        new ReplicationLag(server::highestCommit, () -> applied.applied().index(), ticker::nanos);
   }
 
   /** Keeps the answer up to date, until the timer is closed. */
@@ -144,7 +145,7 @@ public final class CaughtUp {
     } else if (goal.get() == UNKNOWN && asking.compareAndSet(false, true)) {
       CompletableFuture<Void> unused =
           readTimestamps
-              .catchUp(Deadline.after(MOST_DELAY))
+              .catchUp(ticker.deadline(MOST_DELAY))
               .thenRun(this::confirm)
               .whenComplete((nothing, error) -> asking.set(false));
     }

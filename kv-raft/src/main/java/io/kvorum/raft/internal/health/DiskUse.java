@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.health;
 
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.nio.file.Path;
@@ -21,10 +22,16 @@ public final class DiskUse {
    * @param parts the folder of large values; missing in all groups of a node but the first
    * @param store returns the total size of the replicated store's files
    */
-  public DiskUse(Path log, Path checkpoints, Path parts, LongSupplier store, DiskReserve reserve) {
-    this.log = new FolderSize(log);
-    this.checkpoints = new FolderSize(checkpoints);
-    this.parts = new FolderSize(parts);
+  public DiskUse(
+      Path log,
+      Path checkpoints,
+      Path parts,
+      LongSupplier store,
+      DiskReserve reserve,
+      Ticker ticker) {
+    this.log = new FolderSize(log, ticker);
+    this.checkpoints = new FolderSize(checkpoints, ticker);
+    this.parts = new FolderSize(parts, ticker);
     this.store = store;
     this.reserve = reserve;
   }

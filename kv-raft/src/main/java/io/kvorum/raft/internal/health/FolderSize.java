@@ -22,19 +22,21 @@ final class FolderSize {
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final Path folder;
+  private final Ticker ticker;
 
   // Guarded by this.
   private boolean known;
   private long readAt;
   private long bytes;
 
-  FolderSize(Path folder) {
+  FolderSize(Path folder, Ticker ticker) {
     this.folder = folder;
+    this.ticker = ticker;
   }
 
   /** In bytes, at most ten seconds old. */
   synchronized long bytes() {
-    long now = Ticker.SYSTEM.nanos();
+    long now = ticker.nanos();
     if (!known || now - readAt > FRESH_NANOS) {
       bytes = read();
       readAt = now;

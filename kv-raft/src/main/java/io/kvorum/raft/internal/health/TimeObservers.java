@@ -22,8 +22,14 @@ public final class TimeObservers {
 
   private static final Logger LOG = LoggerFactory.getLogger(TimeObservers.class);
 
+  private final Ticker ticker;
+
   private final List<TimeObserver> all = new CopyOnWriteArrayList<>();
   private volatile boolean any;
+
+  public TimeObservers(Ticker ticker) {
+    this.ticker = ticker;
+  }
 
   /** Adds an observer, which is notified of operations that begin from now on. */
   public synchronized void add(TimeObserver observer) {
@@ -47,7 +53,7 @@ public final class TimeObservers {
     if (!any) {
       return work.get();
     }
-    long begin = Ticker.SYSTEM.nanos();
+    long begin = ticker.nanos();
     T result;
     try {
       result = work.get();
@@ -67,7 +73,7 @@ public final class TimeObservers {
     if (!any) {
       return work.get();
     }
-    long begin = Ticker.SYSTEM.nanos();
+    long begin = ticker.nanos();
     T begun;
     try {
       begun = work.get();
@@ -81,7 +87,7 @@ public final class TimeObservers {
   }
 
   private void ended(Call call, long begin, @Nullable Throwable error) {
-    long nanos = Ticker.SYSTEM.nanos() - begin;
+    long nanos = ticker.nanos() - begin;
     Throwable cause = error instanceof CompletionException ? error.getCause() : error;
     CallOutcome outcome = CallOutcome.of(cause);
     tell(observer -> observer.called(call, outcome, nanos));

@@ -17,7 +17,7 @@ import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -55,15 +55,9 @@ public final class LegacyServer {
    * @throws IOException if the message is no request
    */
   public static CompletableFuture<ByteString> answer(
-      ByteString message, Function<Addressed, CompletableFuture<PeerAnswer>> handlers)
-      throws IOException {
-    return answer(message, handlers, Ticker.SYSTEM);
-  }
-
-  static CompletableFuture<ByteString> answer(
       ByteString message,
       Function<Addressed, CompletableFuture<PeerAnswer>> handlers,
-      Ticker ticker)
+      Scheduler scheduler)
       throws IOException {
     UUID group = PeerGrammar.groupOf(message).orElse(null);
     ByteString request = group == null ? message : PeerGrammar.withoutGroup(message);
@@ -81,8 +75,9 @@ public final class LegacyServer {
         kind == Calls.GET || kind == Calls.ENTRIES
             ? read(
                 () -> handlers.apply(call),
-                Deadline.after(Duration.ofMillis(READ_MILLIS), ticker),
-                0)
+                scheduler.deadline(Duration.ofMillis(READ_MILLIS)),
+                0,
+                scheduler)
             : handlers.apply(call);
     return answered
         .thenApply(answer -> encode(kind, adapted, answer))
@@ -94,12 +89,15 @@ public final class LegacyServer {
    * release 0.2 asks no other replica, and relies on the replica to wait.
    */
   private static CompletableFuture<PeerAnswer> read(
-      Supplier<CompletableFuture<PeerAnswer>> attempt, Deadline deadline, int retries) {
+      Supplier<CompletableFuture<PeerAnswer>> attempt,
+      Deadline deadline,
+      int retries,
+      Scheduler scheduler) {
     return attempt
         .get()
         .thenCompose(
             answer -> {
-              long pause = BACKOFF.nanos(retries);
+              long pause = scheduler.backoffNanos(BACKOFF, retries);
               return answer instanceof PeerAnswer.Refused refused
                       && refused.refusal() == Refusal.UNAVAILABLE
                       && deadline.remainingNanos() > pause
@@ -107,7 +105,7 @@ public final class LegacyServer {
                       .ticker()
                       .completeOnTimeout(
                           new CompletableFuture<Boolean>(), true, pause, TimeUnit.NANOSECONDS)
-                      .thenCompose(paused -> read(attempt, deadline, retries + 1))
+                      .thenCompose(paused -> read(attempt, deadline, retries + 1, scheduler))
                   : CompletableFuture.completedFuture(answer);
             });
   }

@@ -17,6 +17,7 @@ final class GarbageCollection {
 
   private final MvccStore store;
   private final LongConsumer rest;
+  private final Ticker ticker;
 
   /** Up to here everything is collected; -1: not known. */
   private long collectedTo = -1;
@@ -24,9 +25,10 @@ final class GarbageCollection {
   /**
    * @param rest waits for the given number of nanoseconds, or less
    */
-  GarbageCollection(MvccStore store, LongConsumer rest) {
+  GarbageCollection(MvccStore store, LongConsumer rest, Ticker ticker) {
     this.store = store;
     this.rest = rest;
+    this.ticker = ticker;
   }
 
   /**
@@ -40,13 +42,13 @@ final class GarbageCollection {
     if (watermark == 0 || watermark == collectedTo) {
       return true;
     }
-    long[] began = {Ticker.SYSTEM.nanos()};
+    long[] began = {ticker.nanos()};
     try {
       store.compact(
           watermark,
           () -> {
-            rest.accept(Math.min(Ticker.SYSTEM.nanos() - began[0], LONGEST_REST_NANOS));
-            began[0] = Ticker.SYSTEM.nanos();
+            rest.accept(Math.min(ticker.nanos() - began[0], LONGEST_REST_NANOS));
+            began[0] = ticker.nanos();
             return interrupted.getAsBoolean();
           });
     } catch (CancelledException e) {

@@ -9,7 +9,7 @@ import io.kvorum.raft.internal.clock.ClockQuestions;
 import io.kvorum.raft.internal.clock.GroupClock;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
 import java.util.Optional;
@@ -46,6 +46,7 @@ public final class Maintenance implements AutoCloseable {
   private final Consumer<Throwable> failed;
   private final long periodNanos;
   private final Worker worker;
+  private final Scheduler scheduler;
 
   // Confined to the maintenance thread.
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
@@ -63,22 +64,24 @@ public final class Maintenance implements AutoCloseable {
       CheckpointableStore store,
       GroupClock clock,
       Duration retention,
-      Consumer<Throwable> failed) {
+      Consumer<Throwable> failed,
+      Scheduler scheduler) {
     this.server = server;
     this.log = log;
     this.clock = clock;
-    this.clocks = new ClockQuestions(clock, server::others, links::ask);
+    this.scheduler = scheduler;
+    this.clocks = new ClockQuestions(clock, server::others, links::ask, scheduler);
     this.due = new MaintenancePlan(store, retention.toMillis());
     this.newestCommits = new NewestCommits(retention.toNanos());
-    this.collection = new GarbageCollection(store, this::rest);
+    this.collection = new GarbageCollection(store, this::rest, scheduler);
     this.failed = failed;
     this.periodNanos = period(retention).toNanos();
-    this.worker = new Worker("kvorum-" + server.self() + "-upkeep", this::run);
+    this.worker = scheduler.worker("kvorum-" + server.self() + "-upkeep", this::run);
   }
 
   /** Starts the thread; call once. */
   public void start() {
-    nextRaise = Ticker.SYSTEM.nanos();
+    nextRaise = scheduler.nanos();
     worker.start();
   }
 
@@ -96,14 +99,14 @@ public final class Maintenance implements AutoCloseable {
 
   private void run() {
     try {
-      long next = Ticker.SYSTEM.nanos() + LOOK_PERIOD.toNanos();
+      long next = scheduler.nanos() + LOOK_PERIOD.toNanos();
       clocks.turn();
-      while (!rested(next - Ticker.SYSTEM.nanos())) {
+      while (!rested(next - scheduler.nanos())) {
         clocks.turn();
         boolean unfinished = propose();
-        next = Ticker.SYSTEM.nanos() + (unfinished ? SHORTEST_PERIOD : LOOK_PERIOD).toNanos();
+        next = scheduler.nanos() + (unfinished ? SHORTEST_PERIOD : LOOK_PERIOD).toNanos();
         long until = next;
-        if (!collection.run(() -> worker.isStopping() || Ticker.SYSTEM.nanos() - until >= 0)) {
+        if (!collection.run(() -> worker.isStopping() || scheduler.nanos() - until >= 0)) {
           LOG.trace("the collection goes on after the next look");
         }
       }
@@ -121,7 +124,7 @@ public final class Maintenance implements AutoCloseable {
    */
   private boolean propose() {
     long newest = due.store().lastCommitTs();
-    long newestBefore = newestCommits.seen(Ticker.SYSTEM.nanos(), newest); // of followers, too
+    long newestBefore = newestCommits.seen(scheduler.nanos(), newest); // of followers, too
     if (!server.isReadyLeader()) {
       return false;
     }
@@ -130,10 +133,10 @@ public final class Maintenance implements AutoCloseable {
     }
     clock.logIsAt(LogTime.millisOf(newest));
     long millis = clock.millis();
-    boolean mayRaise = Ticker.SYSTEM.nanos() - nextRaise >= 0;
+    boolean mayRaise = scheduler.nanos() - nextRaise >= 0;
     Optional<Request> raise = mayRaise ? due.raise(millis, newestBefore) : Optional.empty();
     if (raise.isPresent()) {
-      nextRaise = Ticker.SYSTEM.nanos() + periodNanos;
+      nextRaise = scheduler.nanos() + periodNanos;
     }
     Optional<Request> request = raise.isPresent() ? raise : due.rest(millis);
     if (request.isEmpty() && log.needsEntry(millis)) {
@@ -146,7 +149,7 @@ public final class Maintenance implements AutoCloseable {
   /* The next poll of the store shows whether the request was applied. */
   private void propose(Request request) {
     proposal =
-        Ticker.SYSTEM
+        scheduler
             .orTimeout(
                 log.propose(new MaintenanceCommand(Commands.of(request), 0)),
                 PROPOSAL_SECONDS,

@@ -37,6 +37,7 @@ public final class OutageGate {
   private final LongSupplier term;
   private final LongSupplier epochMillis;
   private final Function<ProposalGate, CompletableFuture<Reply>> log;
+  private final Ticker ticker;
   private final AtomicBoolean isRenewing = new AtomicBoolean();
   private volatile Known known = new Known(0, Long.MAX_VALUE);
 
@@ -49,11 +50,13 @@ public final class OutageGate {
       CheckpointableStore store,
       LongSupplier term,
       LongSupplier epochMillis,
-      Function<ProposalGate, CompletableFuture<Reply>> log) {
+      Function<ProposalGate, CompletableFuture<Reply>> log,
+      Ticker ticker) {
     this.store = store;
     this.term = term;
     this.epochMillis = epochMillis;
     this.log = log;
+    this.ticker = ticker;
   }
 
   /**
@@ -110,7 +113,7 @@ public final class OutageGate {
       ProposalGate command =
           new MaintenanceCommand(Commands.of(renewal.requests()), renewal.clockHint());
       CompletableFuture<Reply> unused =
-          Ticker.SYSTEM
+          ticker
               .orTimeout(log.apply(command), PROPOSAL_SECONDS, TimeUnit.SECONDS)
               .whenComplete((reply, error) -> isRenewing.set(false));
     }

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.member;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.rpc.HostNames;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +30,7 @@ public final class AddressLookup implements AutoCloseable {
   private final @Nullable Function<String, Optional<String>> addresses;
   private final Supplier<Set<String>> others;
   private final BiConsumer<String, String> found;
+  private final Scheduler scheduler;
   private final CountDownLatch closing = new CountDownLatch(1);
 
   // Confined to the lookup thread.
@@ -44,11 +45,13 @@ public final class AddressLookup implements AutoCloseable {
       String self,
       @Nullable Function<String, Optional<String>> addresses,
       Supplier<Set<String>> others,
-      BiConsumer<String, String> found) {
+      BiConsumer<String, String> found,
+      Scheduler scheduler) {
     this.self = self;
     this.addresses = addresses;
     this.others = others;
     this.found = found;
+    this.scheduler = scheduler;
   }
 
   /** Starts the thread; call once. */
@@ -56,7 +59,7 @@ public final class AddressLookup implements AutoCloseable {
     if (addresses == null) {
       return;
     }
-    Threads.start("kvorum-" + self + "-addresses", () -> run(addresses));
+    scheduler.start("kvorum-" + self + "-addresses", () -> run(addresses));
   }
 
   private void run(Function<String, Optional<String>> known) {

@@ -10,8 +10,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.CompletionCause;
-import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
@@ -82,6 +81,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private final Consumer<Throwable> failed;
   private final long patienceNanos;
   private final BooleanSupplier leads;
+  private final Scheduler scheduler;
   private final Set<String> beingGreeted = ConcurrentHashMap.newKeySet(); // beside the rounds
   private final Set<EligibilityCheck> furtherGroups = ConcurrentHashMap.newKeySet();
 
@@ -128,10 +128,12 @@ public final class EligibilityCheck implements AutoCloseable {
       GroupClock clock,
       BooleanSupplier leads,
       Consumer<Throwable> failed,
-      Duration patience) {
+      Duration patience,
+      Scheduler scheduler) {
     this.self = self;
     this.address = address;
-    this.others = new OtherMembers(self, members, peers);
+    this.scheduler = scheduler;
+    this.others = new OtherMembers(self, members, peers, scheduler);
     this.joins = joins;
     this.memory = memory;
     this.hasForgotten = memory.isOlderCopy();
@@ -180,7 +182,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private Worker work(String name, Consumer<Worker> loop) {
     AtomicReference<Worker> own = new AtomicReference<>();
     Worker worker =
-        new Worker(
+        scheduler.worker(
             "kvorum-" + self + "-" + name,
             () -> {
               Worker running = Objects.requireNonNull(own.get());
@@ -198,18 +200,18 @@ public final class EligibilityCheck implements AutoCloseable {
   }
 
   private void rounds(Worker worker) {
-    long begin = Ticker.SYSTEM.nanos();
+    long begin = scheduler.nanos();
     while (!worker.isStopping()) {
-      boolean waited = Ticker.SYSTEM.nanos() - begin >= patienceNanos;
+      boolean waited = scheduler.nanos() - begin >= patienceNanos;
       Map<String, String> silent = isOutdated ? Map.of() : greet();
-      long since = Ticker.SYSTEM.nanos() - begin;
+      long since = scheduler.nanos() - begin;
       if (silent.containsValue(CompletionCause.NO_ANSWER)) {
         others.waitLonger();
       }
       EligibilityCheck first = ofNode;
       if (isOutdated || (first != null && first.hasForgotten)) {
         startAnew();
-        begin = Ticker.SYSTEM.nanos();
+        begin = scheduler.nanos();
       } else if (eligibility.hears()) {
         if (silent.isEmpty() && endRounds()) {
           return;
@@ -337,9 +339,9 @@ public final class EligibilityCheck implements AutoCloseable {
    */
   private CompletableFuture<Standing> greet(
       String peer, String where, PeerRequest.Greeting greeting) {
-    long now = Ticker.SYSTEM.nanos();
+    long now = scheduler.nanos();
     EligibilityCheck first = ofNode;
-    return Ticker.SYSTEM.orTimeout(
+    return scheduler.orTimeout(
         others
             .ask(where, greeting)
             .thenCompose(
@@ -403,7 +405,7 @@ public final class EligibilityCheck implements AutoCloseable {
       eligibility.ask();
       hasForgotten = true;
       leaveNode();
-      memory.forget();
+      memory.forget(scheduler);
       isOutdated = false;
     }
     furtherGroups.forEach(EligibilityCheck::followNode);
@@ -448,10 +450,10 @@ public final class EligibilityCheck implements AutoCloseable {
       }
       // The other members must be able to rely on this replica, too, once it has gone ahead.
       if (majoritySince == 0) {
-        majoritySince = Ticker.SYSTEM.nanos();
+        majoritySince = scheduler.nanos();
       }
       boolean late =
-          Ticker.SYSTEM.nanos() - majoritySince >= LATE_NANOS
+          scheduler.nanos() - majoritySince >= LATE_NANOS
               && answers.areOfAFirstGroup(memory.isAfterRemoval());
       if ((answers.areAll() || late) && newcomers.keySet().containsAll(met.keySet())) {
         memory.begin(Set.copyOf(newcomers.values()));
@@ -525,7 +527,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private void joinBehind(Worker worker, String leader, long index) {
     PeerAnswer answer =
         Waiting.until(
-            Deadline.after(Duration.ofMillis(others.answerMillis())),
+            scheduler.deadline(Duration.ofMillis(others.answerMillis())),
             others.ask(leader, greeting(members())),
             UnavailableException::new);
     if (!(answer instanceof PeerAnswer.Acquainted known)) {
@@ -546,7 +548,7 @@ public final class EligibilityCheck implements AutoCloseable {
   }
 
   private void tell(long begin, Map<String, String> silent) {
-    if (!told && Ticker.SYSTEM.nanos() - begin >= TOLD_AFTER_NANOS) {
+    if (!told && scheduler.nanos() - begin >= TOLD_AFTER_NANOS) {
       told = true;
       if (memory.isAfterRemoval()) {
         LOG.warn(

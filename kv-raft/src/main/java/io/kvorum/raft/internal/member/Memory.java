@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.member;
 
 import io.kvorum.api.LogPosition;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,7 +29,7 @@ public interface Memory {
   void begin(Set<Incarnation> others);
 
   /** The directory is an older copy: it has lost promises, and is a new one from now on. */
-  void forget();
+  void forget(Scheduler scheduler);
 
   /** The directory holds all that the replica has promised, but for votes up to this term. */
   void remember(long votesAbove);

@@ -25,6 +25,7 @@ final class OtherMembers {
 
   private final String self;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+  private final Ticker ticker;
 
   private volatile long answerMillis = SHORTEST_ANSWER_MILLIS;
 
@@ -40,9 +41,11 @@ final class OtherMembers {
   OtherMembers(
       String self,
       Set<String> members,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers) {
+      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
+      Ticker ticker) {
     this.self = self;
     this.peers = peers;
+    this.ticker = ticker;
     members.stream().filter(id -> !id.equals(self)).forEach(id -> known.put(id, id));
   }
 
@@ -76,7 +79,7 @@ final class OtherMembers {
             some.stream()
                 .map(
                     member ->
-                        Ticker.SYSTEM
+                        ticker
                             .orTimeout(
                                 ask(member, new PeerRequest.AskMembers()),
                                 answerMillis,

@@ -204,7 +204,9 @@ public final class DeferredFork {
         root,
         log,
         settings.cluster(),
-        (store, dir, cluster) -> HistoryFork.beginAfter(store, dir, cluster, parentTs));
+        (store, dir, cluster, scheduler) ->
+            HistoryFork.beginAfter(store, dir, cluster, parentTs, scheduler),
+        settings.scheduler());
     identity.endRecovery();
     LOG.info(
         "{}: {} was restored or recovered, and begins a new history", identity.replica(), root);

@@ -11,7 +11,6 @@ import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -20,7 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -53,7 +51,7 @@ final class Formation {
 
   private final NodeSettings settings;
   private final MemberNames.Names names;
-  private final String start = UUID.randomUUID().toString();
+  private final String start;
   private final Set<String> callers = ConcurrentHashMap.newKeySet(); // addresses of their group
 
   private volatile @Nullable String veto; // why a cluster must exist already
@@ -64,6 +62,7 @@ final class Formation {
   Formation(NodeSettings settings, MemberNames.Names names) {
     this.settings = settings;
     this.names = names;
+    this.start = settings.scheduler().uuid().toString();
     this.veto =
         ReplicaIdentity.find(settings.dataDir()).isPresent()
             ? "its directory has been used in a cluster"
@@ -77,7 +76,7 @@ final class Formation {
    * @throws InvalidArgumentException if a seed is of another cluster, or has this node's id
    */
   Map<String, String> members() {
-    Deadline deadline = Deadline.after(settings.startup().timeout());
+    Deadline deadline = settings.scheduler().deadline(settings.startup().timeout());
     WaitingPort port = new WaitingPort(settings, this::called, this::condition);
     try (PeerLinks links =
         PeerLinks.ofClient(
@@ -85,8 +84,9 @@ final class Formation {
             settings.network(),
             Joining.LONGEST_ANSWER_BYTES,
             Duration.ofMillis(ANSWER_MILLIS))) {
-      Deadline listened = Deadline.after(Duration.ofMillis(WaitingPort.listeningMillis(settings)));
-      Deadline told = Deadline.after(TELL_EVERY);
+      Deadline listened =
+          settings.scheduler().deadline(Duration.ofMillis(WaitingPort.listeningMillis(settings)));
+      Deadline told = settings.scheduler().deadline(TELL_EVERY);
       for (int rounds = 0; ; rounds++) {
         Map<String, String> members = round(links, listened.hasPassed());
         if (members != null) {
@@ -110,7 +110,11 @@ final class Formation {
           told = told.anew();
           LOG.warn("{}: waiting for the cluster: {}", settings.self().id(), obstacle);
         }
-        Waiting.pause(PAUSES.nanos(rounds), "while the cluster was looked for");
+        settings
+            .scheduler()
+            .pause(
+                settings.scheduler().backoffNanos(PAUSES, rounds),
+                "while the cluster was looked for");
       }
     } finally {
       port.close();
@@ -123,7 +127,7 @@ final class Formation {
     Set<String> addresses = new LinkedHashSet<>(seeds.addresses());
     addresses.addAll(callers);
     Map<String, CompletableFuture<PeerAnswer>> answers = new LinkedHashMap<>();
-    addresses.forEach(address -> answers.put(address, ask(links, address)));
+    addresses.forEach(address -> answers.put(address, ask(links, address, settings.scheduler())));
     SortedMap<String, Map<String, String>> empty = new TreeMap<>();
     SortedMap<String, String> others = new TreeMap<>();
     for (Map.Entry<String, CompletableFuture<PeerAnswer>> asked : answers.entrySet()) {
@@ -205,8 +209,8 @@ final class Formation {
     }
   }
 
-  private static CompletableFuture<PeerAnswer> ask(PeerLinks links, String address) {
-    return Ticker.SYSTEM.orTimeout(
+  private static CompletableFuture<PeerAnswer> ask(PeerLinks links, String address, Ticker ticker) {
+    return ticker.orTimeout(
         links
             .ask(address, new PeerRequest.AskMembers())
             .thenCompose(

@@ -163,21 +163,21 @@ public record GroupFolder(String name, Path path) {
    * Moves the node's data of the group to {@code outdated/} in its data directory, where nothing
    * reads or deletes them. The group is then {@link #delete deleted} here. Durable on return.
    */
-  public void setAside() throws IOException {
+  public void setAside(Ticker ticker) throws IOException {
     if (DurableFiles.list(path).stream().allMatch(note()::equals)) {
       return;
     }
     Path groups = path.resolveSibling(".").normalize();
     Path outdated = groups.resolveSibling("outdated");
     DurableFiles.create(outdated);
-    DurableFiles.rename(path, outdated.resolve(name + "-" + Ticker.SYSTEM.epochMillis()));
+    DurableFiles.rename(path, outdated.resolve(name + "-" + ticker.epochMillis()));
     DurableFiles.create(path); // syncs the parent
     DurableFiles.replace(note(), new byte[0]);
   }
 
   /** Replaces this folder with a restored directory, whose group then starts with the node. */
-  public void replaceBy(GroupFolder restored) throws IOException {
-    setAside();
+  public void replaceBy(GroupFolder restored, Ticker ticker) throws IOException {
+    setAside(ticker);
     DurableFiles.deleteTree(path);
     DurableFiles.rename(restored.path, path);
     beginRecovered();

@@ -14,14 +14,13 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.log.StoredLog;
 import io.kvorum.raft.internal.member.PeerIncarnations;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
@@ -39,7 +38,8 @@ public final class HistoryFork {
 
   /** One of the ways to begin a history in this class. */
   public interface Step {
-    void begin(CheckpointableStore store, Path root, String cluster) throws IOException;
+    void begin(CheckpointableStore store, Path root, String cluster, Scheduler scheduler)
+        throws IOException;
   }
 
   private HistoryFork() {}
@@ -55,9 +55,10 @@ public final class HistoryFork {
    *
    * @param store fsyncs its writes
    */
-  public static void begin(CheckpointableStore store, Path root, String cluster)
+  public static void begin(
+      CheckpointableStore store, Path root, String cluster, Scheduler scheduler)
       throws IOException {
-    begin(store, root, cluster, store.lastCommitTs());
+    begin(store, root, cluster, store.lastCommitTs(), scheduler);
   }
 
   /**
@@ -66,12 +67,13 @@ public final class HistoryFork {
    * @param momentTs of all groups; a quiet group has left nothing out between its last commit and
    *     this moment
    */
-  static void begin(CheckpointableStore store, Path root, String cluster, long momentTs)
+  static void begin(
+      CheckpointableStore store, Path root, String cluster, long momentTs, Scheduler scheduler)
       throws IOException {
     List<Request> ends = new ArrayList<>();
     StateReads.prepared(store).forEach(id -> ends.add(new Request.Abort(id)));
     StateReads.unsettled(store, Integer.MAX_VALUE).forEach(id -> ends.add(new Request.Settled(id)));
-    fork(store, root, momentTs, 0, ends);
+    fork(store, root, momentTs, 0, ends, scheduler);
     beginLog(store, root, cluster);
   }
 
@@ -79,31 +81,34 @@ public final class HistoryFork {
    * Begins a history for a group whose cluster goes on. Its transactions over several groups stay
    * as they are, and end as their coordinators decide.
    */
-  public static void beginInCluster(CheckpointableStore store, Path root, String cluster)
+  public static void beginInCluster(
+      CheckpointableStore store, Path root, String cluster, Scheduler scheduler)
       throws IOException {
-    beginInCluster(store, root, cluster, 0);
+    beginInCluster(store, root, cluster, 0, scheduler);
   }
 
   /**
    * Begins a history in a running cluster, above the beginning of an earlier fork, which may lie
    * ahead of this host's clock.
    */
-  static void beginInCluster(CheckpointableStore store, Path root, String cluster, long forkedAt)
+  static void beginInCluster(
+      CheckpointableStore store, Path root, String cluster, long forkedAt, Scheduler scheduler)
       throws IOException {
-    fork(store, root, store.lastCommitTs(), forkedAt, List.of());
+    fork(store, root, store.lastCommitTs(), forkedAt, List.of(), scheduler);
     beginLog(store, root, cluster);
   }
 
   /**
    * Begins a history for a store whose time has gone on since its last commit of the old history.
    */
-  static void beginAfter(CheckpointableStore store, Path root, String cluster, long parentTs)
+  static void beginAfter(
+      CheckpointableStore store, Path root, String cluster, long parentTs, Scheduler scheduler)
       throws IOException {
-    long now = Ticker.SYSTEM.epochMillis();
+    long now = scheduler.epochMillis();
     LogReplay.forkAfter(
         store,
         termAbove(store, now),
-        new Request.BeginHistory(UUID.randomUUID(), LogTime.ofMillis(now)),
+        new Request.BeginHistory(scheduler.uuid(), LogTime.ofMillis(now)),
         parentTs);
     beginLog(store, root, cluster);
   }
@@ -112,7 +117,8 @@ public final class HistoryFork {
    * Applies the whole log of a data directory, drops it, and begins a history. After a crash in the
    * middle, the call can be repeated.
    */
-  public static void replaceLog(Path root, Path log, String cluster, Step step) throws IOException {
+  public static void replaceLog(Path root, Path log, String cluster, Step step, Scheduler scheduler)
+      throws IOException {
     Path scratch = root.resolve(OLD_LOG);
     DurableFiles.deleteTree(scratch);
     Files.createDirectory(scratch);
@@ -123,7 +129,7 @@ public final class HistoryFork {
         DurableFiles.rename(old, scratch.resolve(old.getFileName()));
       }
       DurableFiles.sync(root.resolve("raft"));
-      step.begin(store, root, cluster);
+      step.begin(store, root, cluster, scheduler);
       PeerIncarnations.forget(root);
     } finally {
       DurableFiles.deleteTree(scratch);
@@ -139,9 +145,14 @@ public final class HistoryFork {
   }
 
   private static void fork(
-      CheckpointableStore store, Path root, long momentTs, long afterTs, List<Request> ends)
+      CheckpointableStore store,
+      Path root,
+      long momentTs,
+      long afterTs,
+      List<Request> ends,
+      Scheduler scheduler)
       throws IOException {
-    long now = Ticker.SYSTEM.epochMillis();
+    long now = scheduler.epochMillis();
     long beginTs = Math.max(LogTime.ofMillis(now), afterTs + 1);
     boolean hasHistories = FeatureLevel.of(store) >= Request.HISTORY_LEVEL;
     if (!hasHistories) {
@@ -149,7 +160,7 @@ public final class HistoryFork {
     }
     Request fork =
         hasHistories
-            ? new Request.BeginHistory(UUID.randomUUID(), beginTs)
+            ? new Request.BeginHistory(scheduler.uuid(), beginTs)
             : new Request.Clock(beginTs);
     List<List<Request>> entries = new ArrayList<>();
     entries.add(

@@ -66,11 +66,12 @@ public record Host(
                         .withMemoryBudget(memory.local()),
                     null));
     Scheduler scheduler = opened.add(settings.scheduler().open(id));
-    DiskReserve reserve = new DiskReserve(id, settings.diskReserveBytes(), settings.freeBytes());
+    DiskReserve reserve =
+        new DiskReserve(id, settings.diskReserveBytes(), settings.freeBytes(), scheduler);
     long halfInFlight = settings.maxBytes() / 2 / BlobStore.BLOB_BYTES;
     int atOnce = (int) Math.max(2, Math.min(halfInFlight, MOST_BLOBS));
     BlobStore blobStore = BlobStore.open(directory.parts());
-    NodeBlobs blobs = opened.add(NodeBlobs.open(id, blobStore, atOnce, reserve));
+    NodeBlobs blobs = opened.add(NodeBlobs.open(id, blobStore, atOnce, reserve, scheduler));
     // The remains of an interrupted write are searched for as often as such a write may stand
     // still.
     Duration deleteAfter = settings.uploadTimeToLive().dividedBy(LOOKS);
@@ -82,7 +83,8 @@ public record Host(
                 blobs.readers(),
                 () -> GroupFolder.withStore(directory, settings.cluster()),
                 FETCH_EVERY,
-                deleteAfter));
+                deleteAfter,
+                scheduler));
     ExecutorService answerers = scheduler.pool("kvorum-" + id + "-asked", ANSWERERS);
     AutoCloseable unused = opened.add(answerers::shutdownNow);
     return new Host(

@@ -9,8 +9,6 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -72,7 +70,7 @@ public final class Joining {
   }
 
   private static Map<String, String> ask(NodeSettings settings) {
-    Deadline deadline = Deadline.after(settings.requestTimeout());
+    Deadline deadline = settings.scheduler().deadline(settings.requestTimeout());
     Map<String, String> silent = new TreeMap<>();
     while (true) {
       Collection<String> addresses = addresses(settings);
@@ -113,7 +111,7 @@ public final class Joining {
                     : ""),
             null);
       }
-      Waiting.pause(PAUSE_NANOS, "while a group was joined");
+      settings.scheduler().pause(PAUSE_NANOS, "while a group was joined");
     }
   }
 
@@ -158,7 +156,8 @@ public final class Joining {
 
   private static PeerAnswer askMembers(NodeSettings settings, String address, long millis) {
     try (PeerLinks links = link(settings, address)) {
-      return Ticker.SYSTEM
+      return settings
+          .scheduler()
           .orTimeout(
               links.ask(address, new PeerRequest.AskMembers()), millis, TimeUnit.MILLISECONDS)
           .join();

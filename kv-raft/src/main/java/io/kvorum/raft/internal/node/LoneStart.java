@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.member.PeerIncarnations;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.util.List;
@@ -96,7 +95,8 @@ public final class LoneStart {
   }
 
   private List<String> await(long millis) {
-    return Ticker.SYSTEM
+    return settings
+        .scheduler()
         .completeOnTimeout(members.copy(), List.of(), millis, TimeUnit.MILLISECONDS)
         .join();
   }

@@ -3,9 +3,8 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.runtime.Backoff;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -47,7 +46,7 @@ public final class MemberNames {
    *
    * @throws InvalidArgumentException if the name is not known when the time has passed
    */
-  public static String ownHost(Duration patience) {
+  public static String ownHost(Duration patience, Scheduler scheduler) {
     return await(
         "the name of this host",
         patience,
@@ -56,7 +55,8 @@ public final class MemberNames {
           String full = own.getCanonicalHostName();
           // Reverse DNS may have no entry, or one such as "localhost" that other hosts have too.
           return full.startsWith(own.getHostName() + ".") ? full : own.getHostName();
-        });
+        },
+        scheduler);
   }
 
   /** The id that follows from a host name: its first label. */
@@ -69,11 +69,12 @@ public final class MemberNames {
    *
    * @throws InvalidArgumentException if the address is not known when the time has passed
    */
-  public static InetAddress addressOf(Member member, Duration patience) {
+  public static InetAddress addressOf(Member member, Duration patience, Scheduler scheduler) {
     return await(
         "host \"" + member.host() + "\" of peer " + member.id(),
         patience,
-        () -> InetAddress.getByName(member.host()));
+        () -> InetAddress.getByName(member.host()),
+        scheduler);
   }
 
   /** Warns if a replica is to listen under a name of its host that leads to loopback there. */
@@ -100,19 +101,19 @@ public final class MemberNames {
     T find() throws UnknownHostException;
   }
 
-  static <T> T await(String what, Duration patience, Lookup<T> lookup) {
-    long end = Ticker.SYSTEM.nanos() + patience.toNanos();
+  static <T> T await(String what, Duration patience, Lookup<T> lookup, Scheduler scheduler) {
+    long end = scheduler.nanos() + patience.toNanos();
     for (int tries = 0; ; tries++) {
       try {
         return lookup.find();
       } catch (UnknownHostException e) {
-        if (Ticker.SYSTEM.nanos() - end >= 0) {
+        if (scheduler.nanos() - end >= 0) {
           throw new InvalidArgumentException(
               what + " is not known" + (patience.isZero() ? "" : " after " + patience));
         } else if (tries == 0) {
           LOG.warn("{} is not known yet; waiting for up to {}", what, patience);
         }
-        Waiting.pause(PAUSES.nanos(tries), "while a host name was waited for");
+        scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while a host name was waited for");
       }
     }
   }
@@ -122,23 +123,23 @@ public final class MemberNames {
    *
    * @throws InvalidArgumentException naming both
    */
-  public static void check(String self, List<Member> members) {
-    check(self, members, InetAddress::getAllByName);
+  public static void check(String self, List<Member> members, Scheduler scheduler) {
+    check(self, members, InetAddress::getAllByName, scheduler);
   }
 
-  static void check(String self, List<Member> members, Names names) {
+  static void check(String self, List<Member> members, Names names, Scheduler scheduler) {
     if (members.size() == 1) {
       return; // no other member looks it up
     }
     List<CompletableFuture<InetAddress[]>> found = new ArrayList<>();
     for (Member member : members) {
-      found.add(lookUp(self, member, names));
+      found.add(lookUp(self, member, names, scheduler));
     }
-    long deadline = Ticker.SYSTEM.nanos() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+    long deadline = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
     Map<InetSocketAddress, Member> owners = new HashMap<>();
     for (int i = 0; i < members.size(); i++) {
       Member member = members.get(i);
-      for (InetAddress address : await(found.get(i), deadline)) {
+      for (InetAddress address : await(found.get(i), deadline, scheduler)) {
         Member owner = owners.putIfAbsent(new InetSocketAddress(address, member.port()), member);
         if (owner != null && !owner.equals(member)) {
           throw new InvalidArgumentException(
@@ -160,9 +161,10 @@ public final class MemberNames {
     }
   }
 
-  private static CompletableFuture<InetAddress[]> lookUp(String self, Member member, Names names) {
+  private static CompletableFuture<InetAddress[]> lookUp(
+      String self, Member member, Names names, Scheduler scheduler) {
     CompletableFuture<InetAddress[]> found = new CompletableFuture<>();
-    Threads.start(
+    scheduler.start(
         "kvorum-" + self + "-names",
         () -> {
           try {
@@ -181,9 +183,10 @@ public final class MemberNames {
   }
 
   /** Empty if the addresses are not known in time. */
-  private static InetAddress[] await(CompletableFuture<InetAddress[]> found, long deadline) {
+  private static InetAddress[] await(
+      CompletableFuture<InetAddress[]> found, long deadline, Ticker ticker) {
     try {
-      return found.get(Math.max(0, deadline - Ticker.SYSTEM.nanos()), TimeUnit.NANOSECONDS);
+      return found.get(Math.max(0, deadline - ticker.nanos()), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the start itself sees to it
       return new InetAddress[0];

@@ -124,7 +124,7 @@ public final class RaftPort {
         server,
         members,
         links,
-        new Roster(server, members, links),
+        new Roster(server, members, links, host.scheduler()),
         eligibility,
         gate,
         new Identities(known));

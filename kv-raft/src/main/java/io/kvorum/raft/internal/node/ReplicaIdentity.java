@@ -10,7 +10,7 @@ import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.raft.internal.member.Incarnation;
 import io.kvorum.raft.internal.member.Memory;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -20,7 +20,6 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -165,7 +164,7 @@ public final class ReplicaIdentity implements Memory {
     ReplicaIdentity identity =
         new ReplicaIdentity(
             file, properties, Set.copyOf(stored.isEmpty() || isOutdated ? members : stored));
-    identity.countStart();
+    identity.countStart(settings.scheduler());
     identity.write();
     lock.mark(); // from now on a missing file is damage, not a start that a crash cut short
     return identity;
@@ -457,11 +456,11 @@ public final class ReplicaIdentity implements Memory {
   }
 
   @Override
-  public synchronized void forget() {
+  public synchronized void forget(Scheduler scheduler) {
     properties.setProperty(REMEMBERS, "false");
     properties.setProperty(OLDER_COPY, "true");
     List.of(START, EARLIER, JOINS_BEHIND).forEach(properties::remove);
-    countStart();
+    countStart(scheduler);
     store();
   }
 
@@ -478,11 +477,11 @@ public final class ReplicaIdentity implements Memory {
     store();
   }
 
-  private void countStart() {
+  private void countStart(Scheduler scheduler) {
     String last = properties.getProperty(START);
-    long made = last == null ? Ticker.SYSTEM.epochMillis() : Incarnation.parse(last).made();
+    long made = last == null ? scheduler.epochMillis() : Incarnation.parse(last).made();
     long number = last == null ? 1 : Incarnation.parse(last).number() + 1;
-    Incarnation now = new Incarnation(made, number, new SecureRandom().nextLong());
+    Incarnation now = new Incarnation(made, number, scheduler.uuid().getLeastSignificantBits());
     if (last != null) {
       properties.setProperty(
           EARLIER,

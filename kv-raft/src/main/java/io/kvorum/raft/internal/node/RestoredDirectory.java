@@ -88,7 +88,7 @@ public final class RestoredDirectory {
       lock.mark();
       Commit last = Restore.fill(store, parts, source, MvccStore.LATEST, root.resolve(SCRATCH));
       check.accept(store);
-      HistoryFork.beginInCluster(store, root, ofGroup.cluster(), forkedAt);
+      HistoryFork.beginInCluster(store, root, ofGroup.cluster(), forkedAt, ofGroup.scheduler());
       ReplicaIdentity.write(root, ofGroup);
       return last;
     }
@@ -163,7 +163,12 @@ public final class RestoredDirectory {
           isOfMany
               ? Restore.fillOneOfAll(store, parts, source, upTo, root.resolve(SCRATCH))
               : Restore.fill(store, parts, source, upTo, root.resolve(SCRATCH));
-      HistoryFork.begin(store, root, settings.cluster(), isOfMany ? upTo : last.timestamp());
+      HistoryFork.begin(
+          store,
+          root,
+          settings.cluster(),
+          isOfMany ? upTo : last.timestamp(),
+          settings.scheduler());
       return last;
     }
   }

@@ -30,7 +30,8 @@ public final class Conditions {
    */
   public static CompletableFuture<SortedMap<String, GroupMember>> addTo(
       SortedMap<String, GroupMember> members,
-      Function<GroupMember, CompletableFuture<PeerAnswer>> ask) {
+      Function<GroupMember, CompletableFuture<PeerAnswer>> ask,
+      Ticker ticker) {
     SortedMap<String, GroupMember> told = new ConcurrentSkipListMap<>(members);
     return CompletableFuture.allOf(
             members.values().stream()
@@ -39,6 +40,7 @@ public final class Conditions {
                 .map(
                     member ->
                         trouble(
+                                ticker,
                                 CompletableFuture.completedFuture(member).thenCompose(ask),
                                 PeerAnswer.Condition.UNFIT,
                                 PeerAnswer.Condition.BEHIND,
@@ -53,8 +55,8 @@ public final class Conditions {
    * for a release that reports no condition. The future is bounded, and never fails.
    */
   public static CompletableFuture<Optional<String>> trouble(
-      CompletableFuture<PeerAnswer> asked, String... facts) {
-    return Ticker.SYSTEM
+      Ticker ticker, CompletableFuture<PeerAnswer> asked, String... facts) {
+    return ticker
         .orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS)
         .handle(
             (answer, error) -> {

@@ -216,7 +216,7 @@ public final class GroupLevel {
         if (old.isEmpty() && deadline.hasPassed()) {
           throw unconfirmed(level);
         }
-        Waiting.pause(POLL_NANOS, "while the feature level was raised");
+        scheduler.pause(POLL_NANOS, "while the feature level was raised");
       }
     }
   }

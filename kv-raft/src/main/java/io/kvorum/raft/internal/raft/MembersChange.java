@@ -9,7 +9,7 @@ import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.rpc.HostNames;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +29,8 @@ import java.util.function.LongFunction;
  */
 public record MembersChange(
     Function<PeerRequest, CompletableFuture<PeerAnswer>> leader,
-    Function<Newcomer, CompletableFuture<PeerAnswer>> condition) {
+    Function<Newcomer, CompletableFuture<PeerAnswer>> condition,
+    Ticker ticker) {
 
   private static final long PAUSE_MILLIS = 50;
   private static final long TELLING_MILLIS = 500; // a shorter try knows only that it was short
@@ -82,14 +83,14 @@ public record MembersChange(
               + id
               + " does not replace itself: start it, on an empty directory if its own is lost");
     }
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = ticker.deadline(timeout);
     add(id, address, timeout);
     remove(old, Duration.ofMillis(Math.max(1, deadline.remainingMillis())));
   }
 
   /* The request is that of a caller that waits the given number of milliseconds. */
   private void run(LongFunction<CompletableFuture<PeerAnswer>> request, Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = ticker.deadline(timeout);
     String why = "";
     try {
       while (true) {
@@ -108,7 +109,9 @@ public record MembersChange(
                   + ". A change that has begun may still take effect; it is safe to repeat the call",
               null);
         }
-        Threads.sleep(Math.min(PAUSE_MILLIS, left));
+        ticker.pause(
+            TimeUnit.MILLISECONDS.toNanos(Math.min(PAUSE_MILLIS, left)),
+            "while the members were changed");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -38,9 +38,9 @@ public record Newcomer(String id, String address) {
    * @param members address of each member, by name
    */
   public CompletableFuture<Void> check(
-      PeerLinks links, UUID group, int level, SortedMap<String, String> members) {
+      PeerLinks links, UUID group, int level, SortedMap<String, String> members, Ticker ticker) {
     PeerLinks link = links.beyond(address);
-    return Ticker.SYSTEM
+    return ticker
         .orTimeout(
             link.ask(address, new PeerRequest.AskMembers()), ANSWER_MILLIS, TimeUnit.MILLISECONDS)
         .handle(

@@ -21,14 +21,14 @@ public final class Roster {
 
   private final RaftGroup server;
   private final GroupMembers members;
-
   private final PeerLinks links;
+  private final Ticker ticker;
 
-  public Roster(RaftGroup server, GroupMembers members, PeerLinks links) {
+  public Roster(RaftGroup server, GroupMembers members, PeerLinks links, Ticker ticker) {
     this.server = server;
     this.members = members;
-
     this.links = links;
+    this.ticker = ticker;
   }
 
   /**
@@ -40,7 +40,7 @@ public final class Roster {
     if (leader.equals(server.self())) {
       return CompletableFuture.completedFuture(seen());
     }
-    return Ticker.SYSTEM
+    return ticker
         .orTimeout(
             links.ask(leader, new PeerRequest.AskMembers()),
             server.electionMaxMillis(),

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.read;
 
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
@@ -16,10 +15,6 @@ final class Freshness {
 
   // Nanoseconds after the start; -1: nothing is known yet.
   private long known = -1;
-
-  Freshness() {
-    this(Ticker.SYSTEM::nanos);
-  }
 
   Freshness(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;

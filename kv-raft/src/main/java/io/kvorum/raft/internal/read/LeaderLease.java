@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.read;
 
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -25,10 +24,6 @@ final class LeaderLease {
   /**
    * @param blockNanos how long leadership that is being handed over may take to move
    */
-  LeaderLease(long blockNanos) {
-    this(blockNanos, Ticker.SYSTEM::nanos);
-  }
-
   LeaderLease(long blockNanos, LongSupplier nanoTime) {
     this.blockNanos = blockNanos;
     this.nanoTime = nanoTime;

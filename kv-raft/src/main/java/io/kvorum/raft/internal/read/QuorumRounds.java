@@ -7,7 +7,6 @@ import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -51,7 +50,7 @@ final class QuorumRounds {
   }
 
   private CompletableFuture<Long> round() {
-    long began = Ticker.SYSTEM.nanos();
+    long began = scheduler.nanos();
     long term = server.term();
     if (!server.isReadyLeader()) {
       return CompletableFuture.failedFuture(

@@ -92,7 +92,9 @@ final class ReadIndexSearch extends OpenCalls.Call {
 
   private void tryLater(String why) {
     lastTrouble = why;
-    scheduler.later(Math.min(BACKOFF.nanos(retries++), deadline.remainingNanos()), this::attempt);
+    scheduler.later(
+        Math.min(scheduler.backoffNanos(BACKOFF, retries++), deadline.remainingNanos()),
+        this::attempt);
   }
 
   @Override

@@ -56,7 +56,9 @@ public final class ReadIndexes {
     this.open = new OpenCalls<>(scheduler);
     // A round of probes that has no majority by then fails.
     this.roundNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
-    this.lease = new LeaderLease(2 * TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()));
+    this.lease =
+        new LeaderLease(
+            2 * TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), scheduler::nanos);
     this.rounds = new QuorumRounds(server, peers, scheduler, lease, roundNanos);
     this.strictQuestions = SharedRounds.overlapping(scheduler, () -> askLeader(false));
     this.leaseQuestions = SharedRounds.overlapping(scheduler, () -> askLeader(true));

@@ -26,7 +26,7 @@ public final class ReadTimestamps implements TimestampSource {
   private final ForkCheck forks;
   private final Scheduler scheduler;
   private final Supplier<KvException> closed;
-  private final Freshness freshness = new Freshness();
+  private final Freshness freshness;
 
   /**
    * @param closed the exception with which a read fails once the timer is closed
@@ -42,6 +42,7 @@ public final class ReadTimestamps implements TimestampSource {
     this.forks = forks;
     this.scheduler = scheduler;
     this.closed = closed;
+    this.freshness = new Freshness(scheduler::nanos);
   }
 
   @Override

@@ -11,7 +11,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;
@@ -49,7 +49,7 @@ public final class KnownCluster {
 
   private final String name;
   private final int valueBytes;
-  private final Ticker ticker;
+  private final Scheduler scheduler;
 
   // written under this
   private volatile @Nullable UUID history;
@@ -61,10 +61,10 @@ public final class KnownCluster {
    *
    * @param valueBytes the longest value that the client writes
    */
-  public KnownCluster(String name, int valueBytes, Ticker ticker) {
+  public KnownCluster(String name, int valueBytes, Scheduler scheduler) {
     this.name = name;
     this.valueBytes = valueBytes;
-    this.ticker = ticker;
+    this.scheduler = scheduler;
   }
 
   /**
@@ -89,7 +89,7 @@ public final class KnownCluster {
     }
     history = told.equals("none") ? null : UUID.fromString(told);
     String time = report.get("clock");
-    long took = ticker.nanos() - askedNanos;
+    long took = scheduler.nanos() - askedNanos;
     Reading before = clock;
     if (time != null && (before == null || took <= Math.max(SLOW_NANOS, before.roundTripNanos()))) {
       clock = new Reading(Instant.parse(time).toEpochMilli(), askedNanos + took, took);
@@ -119,7 +119,7 @@ public final class KnownCluster {
             .takeWhile(one -> !meeting.isEndedBy(one))
             .map(Lineage.History::id)
             .reduce((earlier, later) -> later)
-            .orElseGet(UUID::randomUUID);
+            .orElseGet(scheduler::uuid);
   }
 
   private static UnavailableException refusal(String why) {
@@ -128,7 +128,7 @@ public final class KnownCluster {
 
   /** Asks a node for its report; fails if the client must not use the node. */
   CompletableFuture<ResultProto> check(Function<PeerRequest, CompletableFuture<PeerAnswer>> node) {
-    long asked = ticker.nanos();
+    long asked = scheduler.nanos();
     return ask(node, RemoteLevel.REPORT)
         .thenCompose(
             report ->
@@ -179,7 +179,7 @@ public final class KnownCluster {
   public long millis() {
     Reading last = clock;
     return last == null
-        ? ticker.epochMillis()
-        : last.millis() + TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - last.nanos());
+        ? scheduler.epochMillis()
+        : last.millis() + TimeUnit.NANOSECONDS.toMillis(scheduler.nanos() - last.nanos());
   }
 }

@@ -9,7 +9,6 @@ import io.kvorum.raft.internal.protocol.NodeProto.RangeProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.watch.CommitReader;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -63,7 +62,8 @@ final class RemoteCommits implements CommitReader {
             .setAfterTs(position)
             .setStartTs(startTs)
             .setLimit(limit);
-    ResultProto result = members.await(CallProto.Builder::setEvents, read, Deadline.after(TIMEOUT));
+    ResultProto result =
+        members.await(CallProto.Builder::setEvents, read, members.scheduler().deadline(TIMEOUT));
     page.addAll(result.getEventsList());
     taken = Math.max(1, page.size());
     end = result.getTimestamp();

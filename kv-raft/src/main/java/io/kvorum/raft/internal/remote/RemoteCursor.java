@@ -88,7 +88,7 @@ final class RemoteCursor implements MvccCursor {
           members.askOne(
               pinned.member(),
               CallProto.newBuilder().setKeep(pinned.result().getHandle()),
-              Deadline.after(KEEP));
+              members.scheduler().deadline(KEEP));
     }
   }
 
@@ -152,7 +152,7 @@ final class RemoteCursor implements MvccCursor {
           members.askOne(
               pinned.member(),
               CallProto.newBuilder().setClose(pinned.result().getHandle()),
-              Deadline.after(CLOSE));
+              members.scheduler().deadline(CLOSE));
     }
   }
 

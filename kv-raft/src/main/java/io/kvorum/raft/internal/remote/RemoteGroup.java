@@ -159,7 +159,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         new LargeReads(
             store,
             new BlobSource(context.blobs(), false, this::nodes, links::ask),
-            context.blobs().readers());
+            context.blobs().readers(),
+            context.scheduler());
     this.reads = reads(Scope.GROUP, (options, deadline) -> {});
     this.outcomes =
         new GroupOutcomes(store::until, submitter, reads.timestamps(), context.threads(), serving);
@@ -363,7 +364,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     ReadProto.Builder read =
         Protos.applied(ts).setConsistency(ReadProto.Consistency.APPLIED_OR_TIMEOUT);
     CompletableFuture<Long> unused =
-        CompletableFuture.completedFuture(Deadline.after(READ))
+        CompletableFuture.completedFuture(scheduler.deadline(READ))
             .thenCompose(deadline -> members.read(CallProto.Builder::setTime, read, deadline))
             .thenApply(told -> members.reached(told.result().getTimestamp()))
             .whenComplete(
@@ -371,7 +372,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
                   if (last != null && last >= ts) {
                     end.complete(last);
                   } else if (scheduler.after(
-                          error == null ? 0 : BACKOFF.nanos(retries),
+                          error == null ? 0 : scheduler.backoffNanos(BACKOFF, retries),
                           () -> await(ts, end, error == null ? 0 : retries + 1))
                       == null) {
                     end.completeExceptionally(serving.refusal());
@@ -383,7 +384,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   @Override
   public CommitSource commits() {
     return (range, afterTs, startTs, reached) ->
-        level.has(Request.HISTORY_LEVEL, Deadline.after(READ))
+        level.has(Request.HISTORY_LEVEL, scheduler.deadline(READ))
             ? new RemoteCommits(members, range, afterTs, startTs)
             : commitsOfStore.open(range, afterTs, startTs, reached);
   }
@@ -432,7 +433,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   @Override
   public BarrierCalls pauses() {
-    return new BarrierCalls(() -> leaderCache.leader().orElse(""), links::ask);
+    return new BarrierCalls(() -> leaderCache.leader().orElse(""), links::ask, scheduler);
   }
 
   // ---- the group -----------------------------------------------------------------------------
@@ -444,7 +445,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   @Override
   public SortedMap<String, GroupMember> members() {
-    return told(new PeerRequest.AskMembers(), Deadline.after(READ))
+    return told(new PeerRequest.AskMembers(), scheduler.deadline(READ))
             instanceof PeerAnswer.Members told
         ? told.members()
         : new TreeMap<>();
@@ -500,16 +501,16 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /** The checkpoints and the log of the group, for one backup. */
   public Archivable log() {
-    return new RemoteLog(context.id(), this::currentMember, serving::isClosing);
+    return new RemoteLog(context.id(), this::currentMember, serving::isClosing, scheduler);
   }
 
   /* A member that has just caught up with the group. */
   private RemoteReplica currentMember() {
-    Deadline deadline = Deadline.after(READ);
+    Deadline deadline = scheduler.deadline(READ);
     CompletableFuture<Failover.Answered> read =
         members.read(CallProto.Builder::setTimestamp, ReadProto.newBuilder(), deadline);
     return new RemoteReplica(
-        Waiting.until(deadline, read, UnavailableException::new).member(), links);
+        Waiting.until(deadline, read, UnavailableException::new).member(), links, scheduler);
   }
 
   /** Waits until the feature level of the group is known here. */

@@ -32,7 +32,7 @@ final class RemoteLevel implements GroupLevel.Stored {
     members.checkServing(); // ends the writes that wait for a level
     if (known.get() < FeatureLevel.NEWEST && asking.compareAndSet(false, true)) {
       CompletableFuture<Integer> unused =
-          CompletableFuture.completedFuture(Deadline.after(TIMEOUT))
+          CompletableFuture.completedFuture(members.scheduler().deadline(TIMEOUT))
               .thenCompose(this::ask)
               .whenComplete((level, error) -> asking.set(false));
     }

@@ -19,6 +19,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.PairProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +41,7 @@ final class RemoteLog implements LogSource, Archivable {
   private final String node;
   private final Supplier<RemoteReplica> members;
   private final Cancellation closing;
+  private final Scheduler scheduler;
   private volatile @Nullable RemoteReplica member;
 
   // Confined to the thread that reads the log.
@@ -49,15 +51,17 @@ final class RemoteLog implements LogSource, Archivable {
   /**
    * @param members finds a member that answers
    */
-  RemoteLog(String node, Supplier<RemoteReplica> members, Cancellation closing) {
+  RemoteLog(
+      String node, Supplier<RemoteReplica> members, Cancellation closing, Scheduler scheduler) {
     this.node = node;
     this.members = members;
     this.closing = closing;
+    this.scheduler = scheduler;
   }
 
   @Override
   public LogArchiver archive(Path folder, Duration every) {
-    return LogArchiver.ofRemote(node, this, folder, every);
+    return LogArchiver.ofRemote(node, this, folder, every, scheduler);
   }
 
   private RemoteReplica member() {
@@ -172,7 +176,7 @@ final class RemoteLog implements LogSource, Archivable {
 
   private RemoteReplica withNewCheckpoint() {
     RemoteReplica replica = member();
-    Deadline deadline = Deadline.after(RemoteReplica.TIMEOUT);
+    Deadline deadline = scheduler.deadline(RemoteReplica.TIMEOUT);
     long applied =
         ask(replica, ArchiveProto.newBuilder().setLogFrom(NO_ENTRIES)).getPosition().getSecond();
     while (ask(replica, ArchiveProto.newBuilder().setCheckpoint(applied)).getMore()) {

@@ -16,7 +16,6 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.nio.file.Path;
@@ -53,8 +52,8 @@ public final class RemoteReplica {
    * @param member its name or its address
    * @param links to its group
    */
-  public RemoteReplica(String member, PeerLinks links) {
-    this(member, links::ask, Ticker.SYSTEM);
+  public RemoteReplica(String member, PeerLinks links, Ticker ticker) {
+    this(member, links::ask, ticker);
   }
 
   RemoteReplica(
@@ -82,7 +81,7 @@ public final class RemoteReplica {
    */
   public Backup backup(Path folder) {
     try (CheckpointExport.Source copy = checkpoint()) {
-      return Backups.write(copy, folder, () -> false);
+      return Backups.write(copy, folder, () -> false, ticker);
     }
   }
 
@@ -169,7 +168,7 @@ public final class RemoteReplica {
 
   /** Makes a call that changes nothing, and waits for its result. */
   public ResultProto ask(CallProto.Builder call) {
-    return Waiting.until(Deadline.after(TIMEOUT), send(call), UnavailableException::new);
+    return Waiting.until(ticker.deadline(TIMEOUT), send(call), UnavailableException::new);
   }
 
   private CompletableFuture<ResultProto> send(CallProto.Builder call) {

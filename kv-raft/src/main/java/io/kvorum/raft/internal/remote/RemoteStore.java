@@ -43,7 +43,10 @@ final class RemoteStore implements StoreReader {
 
   /** For callers without a deadline: each question has this timeout. */
   RemoteStore(Failover members, Duration timeout) {
-    this(members, () -> Deadline.after(timeout), () -> Deadline.after(timeout));
+    this(
+        members,
+        () -> members.scheduler().deadline(timeout),
+        () -> members.scheduler().deadline(timeout));
   }
 
   /**

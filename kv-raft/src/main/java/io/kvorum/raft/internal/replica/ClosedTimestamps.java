@@ -49,7 +49,7 @@ final class ClosedTimestamps {
 
   // guarded by this
   private long waitingTerm = -1;
-  private Deadline waitingEnd = Deadline.passed();
+  private Deadline waitingEnd;
   private CompletableFuture<@Nullable Void> raising = CompletableFuture.completedFuture(null);
 
   /**
@@ -62,6 +62,7 @@ final class ClosedTimestamps {
     this.server = server;
     this.state = state;
     this.log = log;
+    this.waitingEnd = state.scheduler().passed();
   }
 
   /** As {@link RaftGroup#propose}; every proposal of this replica must pass through this method. */
@@ -82,7 +83,7 @@ final class ClosedTimestamps {
   private synchronized boolean opens(long term) {
     if (waitingTerm != term) {
       waitingTerm = term;
-      waitingEnd = Deadline.after(Duration.ofMillis(Ceiling.AHEAD_MILLIS));
+      waitingEnd = state.scheduler().deadline(Duration.ofMillis(Ceiling.AHEAD_MILLIS));
     }
     Commit applied = state.applied().last();
     long now = Math.max(applied.timestamp(), LogTime.ofMillis(state.clock().millis()));
@@ -122,7 +123,8 @@ final class ClosedTimestamps {
       raising = next;
     }
     CompletableFuture<Boolean> unused =
-        log.apply(new Request.Clock(0, Request.Clock.Kind.CEILING), Deadline.after(ENTRY))
+        log.apply(
+                new Request.Clock(0, Request.Clock.Kind.CEILING), state.scheduler().deadline(ENTRY))
             .handle((reply, error) -> next.complete(null)); // without it, less is closed
     return next;
   }

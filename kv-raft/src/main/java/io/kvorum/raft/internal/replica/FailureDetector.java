@@ -7,7 +7,6 @@ import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -45,7 +44,7 @@ final class FailureDetector {
   private final Set<String> lost = ConcurrentHashMap.newKeySet();
 
   // Confined to the running poll; there is one poll at a time.
-  private long ledNanos = Ticker.SYSTEM.nanos();
+  private long ledNanos;
   private long leadsNanos; // since when this replica leads in this term
   private long ledTerm = -1;
   private boolean saidAsLeader;
@@ -57,6 +56,7 @@ final class FailureDetector {
     this.server = server;
     this.links = links;
     this.scheduler = scheduler;
+    this.ledNanos = scheduler.nanos();
     this.periodNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
     this.electionNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis());
     this.patienceNanos = 3 * electionNanos;

@@ -17,7 +17,6 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -55,7 +54,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
             host.id() + " of " + host.settings().cluster(),
             () -> state.applied().applied().index(),
             others,
-            Ticker.SYSTEM::nanos);
+            host.scheduler()::nanos);
   }
 
   @Override

@@ -38,17 +38,24 @@ final class Joiner {
   private final PeerLinks links;
   private final Supplier<Set<String>> others;
   private final boolean asLearner;
+  private final Ticker ticker;
   private boolean knowsCommitted; // by the members without this replica
 
   /**
    * @param others names of the members, as far as this replica knows
    * @param asLearner whether it may stay a learner
    */
-  Joiner(RaftGroup server, PeerLinks links, Supplier<Set<String>> others, boolean asLearner) {
+  Joiner(
+      RaftGroup server,
+      PeerLinks links,
+      Supplier<Set<String>> others,
+      boolean asLearner,
+      Ticker ticker) {
     this.asLearner = asLearner;
     this.server = server;
     this.links = links;
     this.others = others;
+    this.ticker = ticker;
   }
 
   /**
@@ -120,10 +127,13 @@ final class Joiner {
     findCommitted(peer, committedBefore);
     long millis = Math.max(1, deadline.remainingMillis());
     CompletableFuture<PeerAnswer> answer =
-        Ticker.SYSTEM.orTimeout(
-            links.ask(peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner)),
-            millis,
-            TimeUnit.MILLISECONDS);
+        deadline
+            .ticker()
+            .orTimeout(
+                links.ask(
+                    peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner)),
+                millis,
+                TimeUnit.MILLISECONDS);
     return Waiting.until(deadline, answer, UnavailableException::new);
   }
 
@@ -146,8 +156,8 @@ final class Joiner {
 
   private PeerAnswer ask(String peer, PeerRequest question) {
     return Waiting.until(
-        Deadline.after(Duration.ofMillis(QUESTION_MILLIS)),
-        Ticker.SYSTEM.orTimeout(links.ask(peer, question), QUESTION_MILLIS, TimeUnit.MILLISECONDS),
+        ticker.deadline(Duration.ofMillis(QUESTION_MILLIS)),
+        ticker.orTimeout(links.ask(peer, question), QUESTION_MILLIS, TimeUnit.MILLISECONDS),
         UnavailableException::new);
   }
 }

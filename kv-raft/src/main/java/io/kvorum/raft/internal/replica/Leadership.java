@@ -12,7 +12,6 @@ import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.ReadIndexes;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
@@ -42,12 +41,19 @@ public final class Leadership {
   private final PeerLinks links;
   private final ReadIndexes reads;
   private final ClosedTimestamps closed;
+  private final Ticker ticker;
 
-  Leadership(RaftGroup server, PeerLinks links, ReadIndexes reads, ClosedTimestamps closed) {
+  Leadership(
+      RaftGroup server,
+      PeerLinks links,
+      ReadIndexes reads,
+      ClosedTimestamps closed,
+      Ticker ticker) {
     this.server = server;
     this.links = links;
     this.reads = reads;
     this.closed = closed;
+    this.ticker = ticker;
   }
 
   /**
@@ -55,18 +61,18 @@ public final class Leadership {
    * KvNode#transferLeadership}.
    */
   public void transfer(String to, Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = ticker.deadline(timeout);
     if (!server.voters().current().contains(to)) {
       throw new InvalidArgumentException(
           "peer " + to + " is not one of the replicas " + new TreeSet<>(server.voters().current()));
     }
     String why = "no leader is known";
     long absentSince = 0;
-    long next = Ticker.SYSTEM.nanos();
+    long next = ticker.nanos();
     long poll = SHORTEST_POLL_NANOS;
     while (!deadline.hasPassed()) {
       Optional<String> leader = server.leader();
-      long began = Ticker.SYSTEM.nanos();
+      long began = ticker.nanos();
       if (leader.isPresent() && leader.get().equals(to)) {
         if (!to.equals(server.self()) || server.isReadyLeader()) {
           return;
@@ -83,10 +89,10 @@ public final class Leadership {
               absence.get() + "; leadership stays with " + leader.get(), null);
         }
         // Writes wait while leadership moves, so they get twice that time between two attempts.
-        next = Ticker.SYSTEM.nanos() + 2 * (Ticker.SYSTEM.nanos() - began);
+        next = ticker.nanos() + 2 * (ticker.nanos() - began);
         poll = SHORTEST_POLL_NANOS;
       }
-      Threads.park(poll);
+      ticker.park(poll);
       poll = Math.min(2 * poll, LONGEST_POLL_NANOS);
       if (Thread.interrupted()) {
         Thread.currentThread().interrupt();
@@ -104,7 +110,7 @@ public final class Leadership {
     }
     try {
       PeerAnswer unused =
-          Ticker.SYSTEM
+          ticker
               .orTimeout(
                   links.ask(peer, new PeerRequest.TermProbe(server.self())),
                   electionNanos(),
@@ -173,7 +179,7 @@ public final class Leadership {
                     }
                   }));
     }
-    return Ticker.SYSTEM
+    return ticker
         .orTimeout(
             CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new)),
             Math.min(millis, server.electionMaxMillis()),
@@ -215,7 +221,7 @@ public final class Leadership {
   private CompletableFuture<Void> moveNow(String to, Deadline deadline) {
     reads.handingOver();
     long millis = Math.max(1, deadline.atMost(server.electionMaxMillis()).remainingMillis());
-    return Ticker.SYSTEM.orTimeout(
+    return ticker.orTimeout(
         server.transferLeadership(to, millis), 2 * millis, TimeUnit.MILLISECONDS);
   }
 

@@ -18,7 +18,6 @@ import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.Map;
@@ -52,7 +51,7 @@ public final class Membership {
   private final IntSupplier level;
   private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
   private final Scheduler scheduler;
-  private final MembersChange change = new MembersChange(this::askLeader, this::askAt);
+  private final MembersChange change;
   private final Joiner joiner;
   private final boolean keepsLearners;
   private volatile Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval =
@@ -84,7 +83,8 @@ public final class Membership {
     this.level = level;
     this.ask = ask;
     this.scheduler = scheduler;
-    this.joiner = new Joiner(server, links, this::others, keepsLearners);
+    this.change = new MembersChange(this::askLeader, this::askAt, scheduler);
+    this.joiner = new Joiner(server, links, this::others, keepsLearners, scheduler);
   }
 
   /** The address of each member that votes, by name. */
@@ -109,7 +109,8 @@ public final class Membership {
   public CompletableFuture<SortedMap<String, GroupMember>> members() {
     return roster
         .find()
-        .thenCompose(seen -> Conditions.addTo(seen, member -> askCondition(member.id())));
+        .thenCompose(
+            seen -> Conditions.addTo(seen, member -> askCondition(member.id()), scheduler));
   }
 
   /* This replica's log may not name the new member yet. */
@@ -197,7 +198,7 @@ public final class Membership {
         .ticker()
         .orTimeout(
             learner
-                .check(links, members.group(), level.getAsInt(), others)
+                .check(links, members.group(), level.getAsInt(), others, scheduler)
                 .thenCompose(nothing -> takeIn(learner, from, asLearner)),
             add.timeoutMillis(),
             TimeUnit.MILLISECONDS)
@@ -318,7 +319,7 @@ public final class Membership {
   /* A leader that removes itself would leave the group without a leader for a while. */
   private CompletableFuture<Void> handOver() {
     return leadership
-        .handOver(Deadline.after(HAND_OVER))
+        .handOver(scheduler.deadline(HAND_OVER))
         .thenCompose(moved -> refused("the leader that is to leave has handed over"));
   }
 
@@ -335,7 +336,8 @@ public final class Membership {
             reached.stream()
                 .map(
                     member ->
-                        Conditions.trouble(askCondition(member), PeerAnswer.Condition.BEHIND)
+                        Conditions.trouble(
+                                scheduler, askCondition(member), PeerAnswer.Condition.BEHIND)
                             .thenAccept(
                                 trouble -> trouble.ifPresent(why -> behind.put(member, why))))
                 .toArray(CompletableFuture<?>[]::new))
@@ -375,7 +377,7 @@ public final class Membership {
       throw (RuntimeException) cause;
     } else if (cause instanceof RaftGroup.NeedsNewLeaderException) {
       CompletableFuture<Void> unused =
-          leadership.handOver(Deadline.after(HAND_OVER)).exceptionally(e -> null);
+          leadership.handOver(scheduler.deadline(HAND_OVER)).exceptionally(e -> null);
     }
     throw new UnavailableException(String.valueOf(cause.getMessage()), cause);
   }

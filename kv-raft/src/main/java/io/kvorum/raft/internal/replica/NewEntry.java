@@ -8,7 +8,6 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.member.EligibilityCheck;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.Submitter;
 import java.time.Duration;
@@ -39,7 +38,7 @@ record NewEntry(
 
   @Override
   public LogPosition pass(BooleanSupplier goOn, ObjLongConsumer<String> committedBefore) {
-    Deadline deadline = Deadline.after(COMMIT_TIMEOUT);
+    Deadline deadline = submitter.scheduler().deadline(COMMIT_TIMEOUT);
 
     if (joinAddress != null) {
       membership.joiner().join(joinAddress, deadline, committedBefore);
@@ -58,7 +57,7 @@ record NewEntry(
       if (!goOn.getAsBoolean()) {
         throw new UnavailableException("the replica is closing", null);
       }
-      Threads.park(POLL_NANOS);
+      submitter.scheduler().park(POLL_NANOS);
     }
     LogPosition unused = Waiting.until(deadline, applied, UnavailableException::new);
 

@@ -48,7 +48,8 @@ record PeerHandlers(
             done(
                 replica
                     .leadership()
-                    .transferHere(to.to(), Dispatcher.deadline(to.timeoutMillis()))));
+                    .transferHere(
+                        to.to(), Dispatcher.deadline(to.timeoutMillis(), submitter.scheduler()))));
     // The promise first: a promise of an earlier term comes with a later term, and counts for
     // nothing.
     dispatcher.atOnce(
@@ -80,7 +81,7 @@ record PeerHandlers(
 
   /* A client numbers its writes, so they may be passed on twice. A lease goes to the leader itself. */
   private CompletableFuture<PeerAnswer> submit(PeerRequest.Submit submit) {
-    Deadline deadline = Dispatcher.deadline(submit.timeoutMillis());
+    Deadline deadline = Dispatcher.deadline(submit.timeoutMillis(), submitter.scheduler());
     boolean forwards =
         submit.mayForward() && !replica.server().isElected() && !Commands.isLease(submit.command());
     return (forwards
@@ -91,7 +92,7 @@ record PeerHandlers(
 
   private CompletableFuture<PeerAnswer> readIndex(PeerRequest.ReadIndex read) {
     return reads
-        .findFor(read, Dispatcher.deadline(read.timeoutMillis()))
+        .findFor(read, Dispatcher.deadline(read.timeoutMillis(), submitter.scheduler()))
         .thenApply(
             index -> {
               replica.server().tellCommitIndex(read.asker());

@@ -11,7 +11,6 @@ import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -38,7 +37,7 @@ record Promotion(
 
   /** Begins a round. */
   void begin() {
-    ask(server.commitIndex(), Deadline.after(CaughtUp.MOST_DELAY));
+    ask(server.commitIndex(), scheduler.deadline(CaughtUp.MOST_DELAY));
   }
 
   private void ask(long index, Deadline shortRound) {
@@ -51,7 +50,7 @@ record Promotion(
       return;
     }
     CompletableFuture<PeerAnswer> unused =
-        Ticker.SYSTEM
+        scheduler
             .orTimeout(
                 link.ask(learner.address(), new PeerRequest.HoldsBlobs(index, 0)),
                 ANSWER_MILLIS,

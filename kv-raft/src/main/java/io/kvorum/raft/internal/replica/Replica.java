@@ -54,7 +54,6 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.service.Dispatcher;
 import io.kvorum.raft.internal.service.OperatorCalls;
@@ -75,7 +74,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -178,7 +176,7 @@ public final class Replica {
       Opened opened) {
     this.seat = seat;
     this.opened = opened;
-    this.stop = new ServerStop(seat, state.machine());
+    this.stop = new ServerStop(seat, state.machine(), host.scheduler());
     NodeSettings settings = host.settings();
     Serving serving = state.serving();
     this.state = state;
@@ -188,7 +186,8 @@ public final class Replica {
     this.links = seat.links();
     this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
     OutageGate log =
-        new OutageGate(state.store(), server::term, state.clock()::millis, closed::propose);
+        new OutageGate(
+            state.store(), server::term, state.clock()::millis, closed::propose, host.scheduler());
     this.submitter =
         new Submitter(
             settings.route().apply(LeaderRoute.of(server, log::propose, links)),
@@ -214,7 +213,7 @@ public final class Replica {
             reads, state.applied(), new ForkCheck(state.store()), scheduler, serving::refusal);
     this.watches =
         new Watches(host.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
-    this.leadership = new Leadership(server, links, reads, closed);
+    this.leadership = new Leadership(server, links, reads, closed, host.scheduler());
     this.disk = ReplicaDisk.of(host, state, seat, submitter, leadership);
     this.membership =
         new Membership(
@@ -240,7 +239,8 @@ public final class Replica {
             scheduler);
     this.partSource = new BlobSource(host.blobs(), true, membership::others, links::ask);
     this.parts = new GroupBlobs(host, state, readTimestamps, partSource, membership::others);
-    this.largeReads = new LargeReads(state.store(), partSource, host.blobs().readers());
+    this.largeReads =
+        new LargeReads(state.store(), partSource, host.blobs().readers(), host.scheduler());
     this.writes = writes(host);
     this.groupReads =
         new GroupReads(
@@ -268,7 +268,8 @@ public final class Replica {
             state.store(),
             state.clock(),
             settings.retention(),
-            state.events()::broken);
+            state.events()::broken,
+            host.scheduler());
     Identities identities = seat.identities();
     seat.port().connect(server.group(), handshake, identities);
     this.eligibility = seat.eligibility();
@@ -290,7 +291,8 @@ public final class Replica {
             state.clock(),
             server::isElected,
             state.events()::broken,
-            settings.electionMax());
+            settings.electionMax(),
+            host.scheduler());
     seat.port().checks().add(settings.cluster(), eligibilityCheck);
     this.removal =
         new Removal(
@@ -301,7 +303,12 @@ public final class Replica {
             links::ask,
             state.events()::broken);
     this.lookup =
-        new AddressLookup(host.id(), settings.addresses(), membership::others, seat.port()::follow);
+        new AddressLookup(
+            host.id(),
+            settings.addresses(),
+            membership::others,
+            seat.port()::follow,
+            host.scheduler());
     this.caughtUp =
         new CaughtUp(
             server,
@@ -309,7 +316,8 @@ public final class Replica {
             readTimestamps,
             eligibility::isComplete,
             parts,
-            () -> Absence.of(server.voters(), links.unreachable()));
+            () -> Absence.of(server.voters(), links.unreachable()),
+            host.scheduler());
     this.health = new Health(server, caughtUp, host.reserve(), disk.fitness(), serving);
     BackupSource backupSource =
         new BackupSource(
@@ -320,8 +328,9 @@ public final class Replica {
             () -> health.ready().isYes(),
             serving::isClosing,
             partSource,
-            host.blobs().readers());
-    this.backups = new Backups(host.id(), backupSource);
+            host.blobs().readers(),
+            host.scheduler());
+    this.backups = new Backups(host.id(), backupSource, host.scheduler());
     this.dispatcher = new Dispatcher(identities, seat.port().first().identities());
     this.readCalls =
         new ReadCalls(
@@ -346,7 +355,13 @@ public final class Replica {
     this.callbacks =
         listener == null
             ? null
-            : new Callbacks(host.id(), listener, server::leader, host.reserve(), serving::failure);
+            : new Callbacks(
+                host.id(),
+                listener,
+                server::leader,
+                host.reserve(),
+                serving::failure,
+                host.scheduler());
   }
 
   private Statistics statistics(Host host) {
@@ -370,7 +385,8 @@ public final class Replica {
             log.resolveSibling("sm"),
             host.directory().parts(),
             new StoreUse(state.store())::fileBytes,
-            host.reserve()),
+            host.reserve(),
+            scheduler),
         host.settings().transport()::expires);
   }
 
@@ -409,7 +425,7 @@ public final class Replica {
         .connect(
             dispatcher,
             () -> {
-              Threads.start("kvorum-" + host.id() + "-failed", this::stopAfterFailure);
+              scheduler.start("kvorum-" + host.id() + "-failed", this::stopAfterFailure);
               wakeListener();
             },
             () -> {
@@ -470,9 +486,9 @@ public final class Replica {
   private CompletableFuture<?> raiseLevel(int to) {
     Request raise =
         to >= Request.HISTORY_LEVEL && !level.has(Request.HISTORY_LEVEL)
-            ? new Request.BeginHistory(UUID.randomUUID(), 0, FirstCommand.time(server))
+            ? new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server))
             : new Request.RaiseLevel(to);
-    return submitter.submit(Commands.of(raise), Deadline.after(LEVEL_TIMEOUT));
+    return submitter.submit(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
   }
 
   /** Has the listener hear of the failures and leaders of the node's further groups, by name. */
@@ -552,7 +568,8 @@ public final class Replica {
     return new BarrierCalls(
         () -> server.leader().orElse(server.self()),
         (leader, request) ->
-            leader.equals(server.self()) ? keepBack(request) : links.ask(leader, request));
+            leader.equals(server.self()) ? keepBack(request) : links.ask(leader, request),
+        scheduler);
   }
 
   /** Answers those calls as the leader. */
@@ -567,7 +584,7 @@ public final class Replica {
 
   /** Waits until the group has a leader that a majority follows, and returns its id. */
   public String awaitLeader(Duration timeout) {
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = scheduler.deadline(timeout);
     while (true) {
       state.serving().check();
       // What a linearizable read needs is just that; who leads may be known a little later.
@@ -725,7 +742,7 @@ public final class Replica {
       return;
     }
     try {
-      Deadline deadline = Deadline.after(HAND_OVER);
+      Deadline deadline = scheduler.deadline(HAND_OVER);
       Void unused =
           Waiting.until(deadline, leadership.handOver(deadline), UnavailableException::new);
     } catch (KvException e) {

@@ -18,6 +18,7 @@ import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.Submitter;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -44,11 +45,14 @@ record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
     FileUpkeep files =
         state.store() instanceof RocksMvccStore rocks
             ? new FileUpkeep(
-                repair(host, state, seat, rocks), host.scrubber(), () -> advance(state, submitter))
+                repair(host, state, seat, rocks),
+                host.scrubber(),
+                () -> advance(state, submitter),
+                host.scheduler())
             : null;
     return new ReplicaDisk(
         new Fitness(
-            new Peers(server, leadership, seat.eligibility()),
+            new Peers(server, leadership, seat.eligibility(), host.scheduler()),
             server.electionMaxMillis(),
             host.reserve(),
             files == null ? Optional::empty : files::damage,
@@ -65,8 +69,9 @@ record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
         seat.server(),
         host.reserve(),
         host.directory().log(host.settings()).resolveSibling("repair"),
-        other -> new RemoteReplica(other, seat.links()).checkpoint(),
-        directory -> RocksMvccStore.open(directory, options, host.cache()));
+        other -> new RemoteReplica(other, seat.links(), host.scheduler()).checkpoint(),
+        directory -> RocksMvccStore.open(directory, options, host.cache()),
+        host.scheduler());
   }
 
   void start(Scheduler scheduler) {
@@ -94,7 +99,7 @@ record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
   }
 
   private static void advance(ReplicaState state, Submitter submitter) {
-    Deadline deadline = Deadline.after(ENTRY_TIMEOUT);
+    Deadline deadline = state.scheduler().deadline(ENTRY_TIMEOUT);
     Object unused =
         Waiting.until(
             deadline,
@@ -104,7 +109,8 @@ record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
             UnavailableException::new);
   }
 
-  private record Peers(RaftGroup server, Leadership leadership, VotingEligibility eligibility)
+  private record Peers(
+      RaftGroup server, Leadership leadership, VotingEligibility eligibility, Ticker ticker)
       implements Fitness.Group {
     @Override
     public String self() {
@@ -129,7 +135,7 @@ record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
     @Override
     public CompletableFuture<Void> handOverTo(Set<String> successors) {
       return leadership.handOver(
-          successors, Deadline.after(Duration.ofMillis(server.electionMaxMillis())));
+          successors, ticker.deadline(Duration.ofMillis(server.electionMaxMillis())));
     }
 
     @Override

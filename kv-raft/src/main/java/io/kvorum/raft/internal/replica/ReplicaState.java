@@ -15,6 +15,7 @@ import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
@@ -35,7 +36,8 @@ public record ReplicaState(
     GroupClock clock,
     ReplicaEvents events,
     Serving serving,
-    Observation observation)
+    Observation observation,
+    Scheduler scheduler)
     implements HostedGroup {
 
   /**
@@ -58,8 +60,10 @@ public record ReplicaState(
     RaftLogTail.Result log = RaftLogTail.check(logDir, settings.maxEntryBytes());
     Serving serving = new Serving(host.id(), host.blobs().activity());
     AppliedWaiters applied = new AppliedWaiters(store.appliedPosition(), store.lastCommitTs());
-    GroupClock clock = new GroupClock(host.id(), settings.epochMillis(), settings.skipped());
-    Observation observation = new Observation();
+    GroupClock clock =
+        new GroupClock(
+            host.id(), settings.epochMillis(), host.scheduler()::nanos, settings.skipped());
+    Observation observation = new Observation(host.scheduler());
     ReplicaEvents events =
         new ReplicaEvents(
             store,
@@ -83,7 +87,8 @@ public record ReplicaState(
                 settings.checkpoints(),
                 settings.tail(logDir),
                 clock::millis));
-    return new ReplicaState(store, machine, applied, clock, events, serving, observation);
+    return new ReplicaState(
+        store, machine, applied, clock, events, serving, observation, host.scheduler());
   }
 
   /**

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.replica;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.RaftPort;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -23,12 +23,14 @@ final class ServerStop {
 
   private final GroupSeat seat;
   private final KvStateMachine machine;
+  private final Scheduler scheduler;
   private final AtomicBoolean begun = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
 
-  ServerStop(GroupSeat seat, KvStateMachine machine) {
+  ServerStop(GroupSeat seat, KvStateMachine machine, Scheduler scheduler) {
     this.seat = seat;
     this.machine = machine;
+    this.scheduler = scheduler;
   }
 
   /**
@@ -37,7 +39,7 @@ final class ServerStop {
    */
   CompletableFuture<@Nullable Void> begin() {
     if (!begun.getAndSet(true)) {
-      Threads.start("kvorum-" + seat.server().self() + "-stop", this::stop);
+      scheduler.start("kvorum-" + seat.server().self() + "-stop", this::stop);
     }
     return end;
   }
@@ -51,7 +53,7 @@ final class ServerStop {
         port.close();
       }
       while (!seat.server().hasStopped()) {
-        Threads.park(POLL_NANOS);
+        scheduler.park(POLL_NANOS);
       }
       machine.close();
       end.complete(null);

@@ -9,7 +9,6 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -142,7 +141,8 @@ final class Standby {
   }
 
   private CompletableFuture<PeerAnswer> ask(String address, PeerRequest request, long millis) {
-    return Ticker.SYSTEM.orTimeout(
-        seat.links().ask(address, request), millis, TimeUnit.MILLISECONDS);
+    return settings
+        .scheduler()
+        .orTimeout(seat.links().ask(address, request), millis, TimeUnit.MILLISECONDS);
   }
 }

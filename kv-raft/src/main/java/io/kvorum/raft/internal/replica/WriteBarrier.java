@@ -18,7 +18,6 @@ import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.Submitter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +27,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +48,7 @@ public final class WriteBarrier {
   private final CheckpointableStore store;
   private final AppliedWaiters applied;
   private final Scheduler scheduler;
-  private final AtomicLong last = new AtomicLong(ThreadLocalRandom.current().nextInt());
+  private final AtomicLong last;
 
   /** A pause as the leader knows it. */
   private static final class Pausing {
@@ -71,7 +69,7 @@ public final class WriteBarrier {
   private final List<Pausing> waiting = new ArrayList<>();
   private boolean isEnding;
   private long began;
-  private long nextFrom = Ticker.SYSTEM.nanos();
+  private long nextFrom;
 
   WriteBarrier(
       RaftGroup server,
@@ -84,6 +82,8 @@ public final class WriteBarrier {
     this.store = store;
     this.applied = applied;
     this.scheduler = scheduler;
+    this.nextFrom = scheduler.nanos();
+    this.last = new AtomicLong(scheduler.random().nextInt());
   }
 
   /** Answers {@link PeerRequest.Pause} and {@link PeerRequest.Resume}. */
@@ -180,7 +180,7 @@ public final class WriteBarrier {
     if (term.isEmpty()) {
       return CompletableFuture.failedFuture(wasTooLong());
     }
-    Deadline deadline = Deadline.after(STEP);
+    Deadline deadline = scheduler.deadline(STEP);
     return submitter
         .urgentHere(Commands.of(new Request.Clock(to)), deadline)
         .exceptionallyCompose(

@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.protocol.Wire;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +63,8 @@ public final class RpcServer {
     try {
       return isCurrent
           ? handle(Wire.decodeRequest(message), sender, handler).thenApply(Wire::encode)
-          : LegacyServer.answer(message, request -> handle(request, sender, handler));
+          : LegacyServer.answer(
+              message, request -> handle(request, sender, handler), Scheduler.SYSTEM);
     } catch (IOException | InvalidArgumentException e) {
       String why = DiskError.reason(e);
       return CompletableFuture.completedFuture(

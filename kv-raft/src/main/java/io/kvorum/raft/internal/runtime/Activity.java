@@ -14,12 +14,7 @@ public final class Activity {
   private boolean seenBefore; // guarded by this: in the last moment
   private long begin; // guarded by this: of this moment
 
-  /** On the clock of the host. */
-  public Activity() {
-    this(Ticker.SYSTEM);
-  }
-
-  Activity(Ticker ticker) {
+  public Activity(Ticker ticker) {
     this.ticker = ticker;
     this.begin = ticker.nanos();
   }

@@ -69,6 +69,11 @@ public final class CallThreads implements UserCode {
     }
   }
 
+  /** The scheduler that made these threads. */
+  public Scheduler scheduler() {
+    return scheduler;
+  }
+
   /** Where the library reads the store for an asynchronous call; never for code of a user. */
   public Executor readers() {
     return readers;

@@ -9,6 +9,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.Right;
 import java.time.Duration;
@@ -106,7 +107,8 @@ public final class Dispatcher {
   }
 
   /** The deadline of a request whose sender waits for the given time. */
-  public static Deadline deadline(long millis) {
-    return Deadline.after(Duration.ofMillis(Math.max(1, Math.min(millis, LONGEST_TIMEOUT_MILLIS))));
+  public static Deadline deadline(long millis, Ticker ticker) {
+    return ticker.deadline(
+        Duration.ofMillis(Math.max(1, Math.min(millis, LONGEST_TIMEOUT_MILLIS))));
   }
 }

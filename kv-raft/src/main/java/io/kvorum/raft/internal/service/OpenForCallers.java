@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -53,12 +52,12 @@ final class OpenForCallers implements AutoCloseable {
   }
 
   private final Map<Long, Item> items = new ConcurrentHashMap<>();
-  private final AtomicLong last =
-      new AtomicLong(ThreadLocalRandom.current().nextLong(1L << 62)); // none of an earlier start
+  private final AtomicLong last; // none of an earlier start
   private final long idleNanos;
   private final Ticker ticker;
 
   OpenForCallers(Scheduler scheduler, Duration idle) {
+    this.last = new AtomicLong(scheduler.random().nextLong(1L << 62));
     this.idleNanos = idle.toNanos();
     this.ticker = scheduler.ticker();
     scheduler.every(Math.min(LOOK_NANOS, idleNanos), this::closeIdle);

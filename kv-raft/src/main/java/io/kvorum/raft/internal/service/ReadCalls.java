@@ -23,7 +23,6 @@ import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.watch.CommitReader;
 import io.kvorum.raft.internal.watch.CommitSource;
 import java.time.Duration;
@@ -54,6 +53,7 @@ public final class ReadCalls implements AutoCloseable {
   private final Function<Scope, TimestampSource> timestamps;
   private final Executor threads;
   private final OpenForCallers cursors;
+  private final Scheduler scheduler;
 
   /**
    * Creates the handlers of one replica.
@@ -70,6 +70,7 @@ public final class ReadCalls implements AutoCloseable {
       Scheduler scheduler) {
     this.store = store;
     this.applied = applied;
+    this.scheduler = scheduler;
     this.commits = CommitSource.of(store);
     this.timestamps = timestamps;
     this.threads = threads;
@@ -131,7 +132,7 @@ public final class ReadCalls implements AutoCloseable {
     }
     TimestampSource source = timestamps.apply(read.getScope());
     ReadOptions options = Protos.options(read);
-    Deadline deadline = Dispatcher.deadline(read.getTimeoutMillis());
+    Deadline deadline = Dispatcher.deadline(read.getTimeoutMillis(), scheduler);
     if (key != null) {
       return source.find(key, options, deadline);
     } else if (read.getRangesCount() > 0) {
@@ -152,7 +153,7 @@ public final class ReadCalls implements AutoCloseable {
         read.getTimeoutMillis() <= 0
             ? LONGEST_WAIT_MILLIS
             : Math.min(read.getTimeoutMillis(), LONGEST_WAIT_MILLIS);
-    return Ticker.SYSTEM
+    return scheduler
         .completeOnTimeout(applied.awaitTimestamp(ts), 0L, millis, TimeUnit.MILLISECONDS)
         .thenApply(
             reached -> {

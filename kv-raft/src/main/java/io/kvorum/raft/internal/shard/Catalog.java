@@ -133,7 +133,7 @@ final class Catalog {
         }
         return now;
       } catch (WriteConflictException e) {
-        Waiting.pause(CONFLICT_NANOS, "while others changed the routes");
+        deadline.ticker().pause(CONFLICT_NANOS, "while others changed the routes");
       }
     }
   }

@@ -22,7 +22,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -168,7 +167,7 @@ final class Contender implements Committer<DistributedTransaction> {
           LogTime.millisOf(
               parts.values().stream().mapToLong(TransactionRequest::startTs).max().orElseThrow());
       since =
-          LogTime.ofMillis(millis) + ThreadLocalRandom.current().nextLong(1, LogTime.ofMillis(1));
+          LogTime.ofMillis(millis) + shards.scheduler().random().nextLong(1, LogTime.ofMillis(1));
     }
     hasReservations =
         parts.keySet().stream().allMatch(shard -> shard.writes().hasLevel(Request.PRIORITY_LEVEL));
@@ -230,7 +229,10 @@ final class Contender implements Committer<DistributedTransaction> {
     for (Shard shard : groups) {
       Object unused =
           LockResolver.tell(
-              shard.access(), reservation, false, Deadline.after(TwoPhaseCommit.SETTLE));
+              shard.access(),
+              reservation,
+              false,
+              shards.scheduler().deadline(TwoPhaseCommit.SETTLE));
     }
   }
 }

@@ -90,7 +90,8 @@ final class DistributedBackend
 
   @Override
   public DistributedTransaction open(Start start, Deadline deadline) {
-    return new DistributedTransaction(start.table().routes(), new Reads(start, deadline));
+    return new DistributedTransaction(
+        start.table().routes(), new Reads(start, deadline), shards.scheduler());
   }
 
   private final class Reads implements DistributedTransaction.Snapshots {

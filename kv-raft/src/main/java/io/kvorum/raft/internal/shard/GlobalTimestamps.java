@@ -76,7 +76,7 @@ final class GlobalTimestamps implements TimestampSource {
   private record Paused(Shard shard, BarrierCalls.Pause pause) {}
 
   private CompletableFuture<Long> cut() {
-    Deadline deadline = Deadline.after(ROUND);
+    Deadline deadline = scheduler.deadline(ROUND);
     List<CompletableFuture<Paused>> pauses = new ArrayList<>();
     for (Shard shard : shards.get()) {
       pauses.add(shard.access().pauses().pause().thenApply(pause -> new Paused(shard, pause)));

@@ -9,7 +9,7 @@ import io.kvorum.api.TryLaterException;
 import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.StateReads;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
@@ -27,11 +27,13 @@ public final class GroupForks {
   private final Catalog catalog;
   private final StoreReader first;
   private final Duration timeout;
+  private final Ticker ticker;
 
-  GroupForks(Catalog catalog, StoreReader first, Duration timeout) {
+  GroupForks(Catalog catalog, StoreReader first, Duration timeout, Ticker ticker) {
     this.catalog = catalog;
     this.first = first;
     this.timeout = timeout;
+    this.ticker = ticker;
   }
 
   /** When the newest fork of a group began; 0: it has none. Asks no other node. */
@@ -60,7 +62,7 @@ public final class GroupForks {
         RouteTable unused =
             catalog.change(
                 now -> lacks.test(now) ? now.noting(now.notes().forked(group, beginTs)) : now,
-                Deadline.after(timeout));
+                ticker.deadline(timeout));
       } catch (TryLaterException | OutcomeUnknownException e) {
         LOG.info("the routes do not tell yet that group {} began anew: {}", group, e.getMessage());
       }
@@ -75,7 +77,7 @@ public final class GroupForks {
    *     group
    */
   public void checkRanges(String group, StoreReader restored) {
-    RouteTable table = catalog.requireNewest(Deadline.after(timeout));
+    RouteTable table = catalog.requireNewest(ticker.deadline(timeout));
     Holdings held =
         StateReads.held(restored)
             .holdings()

@@ -6,7 +6,6 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.raft.internal.placement.PlacementPlan;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -159,7 +158,7 @@ final class LeaderBalancer {
       } else if (noticed.hasPassed()) {
         return false;
       }
-      Waiting.pause(noticed.ticker(), POLL_NANOS, "while leaders were spread");
+      noticed.ticker().pause(POLL_NANOS, "while leaders were spread");
     }
   }
 

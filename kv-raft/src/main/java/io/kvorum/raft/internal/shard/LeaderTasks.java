@@ -10,16 +10,13 @@ import io.kvorum.raft.internal.protocol.NodeProto.TaskProto;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.remote.CallEffect;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.service.Dispatcher;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -45,8 +42,7 @@ final class LeaderTasks {
   private final Scheduler scheduler;
   private final Function<TaskProto, ResultProto.Builder> work;
   private final Map<Long, CompletableFuture<ResultProto>> begun = new ConcurrentHashMap<>();
-  private final AtomicLong last =
-      new AtomicLong(ThreadLocalRandom.current().nextLong(1L << 62)); // none of an earlier start
+  private final AtomicLong last; // none of an earlier start
 
   /**
    * @param links to the first group of each node
@@ -61,6 +57,7 @@ final class LeaderTasks {
     this.links = links;
     this.scheduler = scheduler;
     this.work = work;
+    this.last = new AtomicLong(scheduler.random().nextLong(1L << 62));
   }
 
   /** Adds its handlers to the dispatcher of the first group. */
@@ -92,7 +89,7 @@ final class LeaderTasks {
 
   private ResultProto ask(String leader, CallProto.Builder call) {
     return Waiting.until(
-        Deadline.after(ANSWER),
+        scheduler.deadline(ANSWER),
         CallEffect.READS.result(leader, links.ask(leader, new PeerRequest.Call(call.build()))),
         UnavailableException::new);
   }
@@ -101,7 +98,8 @@ final class LeaderTasks {
     long handle = last.incrementAndGet();
     CompletableFuture<ResultProto> result =
         CompletableFuture.supplyAsync(
-            () -> work.apply(task).build(), job -> Threads.start("kvorum-" + node + "-mover", job));
+            () -> work.apply(task).build(),
+            job -> scheduler.start("kvorum-" + node + "-mover", job));
     begun.put(handle, result);
     CompletableFuture<ResultProto> unused =
         result.whenComplete((done, error) -> scheduler.later(KEPT_NANOS, () -> forget(handle)));

@@ -14,7 +14,6 @@ import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.shard.RouteTable.Piece;
 import io.kvorum.raft.internal.shard.RouteTable.Wanted;
@@ -152,7 +151,7 @@ final class MigrationScheduler {
                     : ", its last attempt failed: " + table.problem()),
             null);
       }
-      Waiting.pause(POLL_NANOS, "while keys were moved");
+      shards.scheduler().pause(POLL_NANOS, "while keys were moved");
     }
   }
 
@@ -273,7 +272,7 @@ final class MigrationScheduler {
         && !backingOff.contains(subject)
         && running.values().stream().allMatch(busy -> Collections.disjoint(busy, groups))) {
       running.put(subject, groups);
-      Threads.start("kvorum-" + node + "-mover", () -> run(subject, job));
+      shards.scheduler().start("kvorum-" + node + "-mover", () -> run(subject, job));
     }
   }
 
@@ -312,7 +311,9 @@ final class MigrationScheduler {
     } else {
       backingOff.add(subject);
       int retries = failures.merge(subject, 1, Integer::sum) - 1;
-      shards.scheduler().later(BACKOFF.nanos(retries), () -> retry(subject));
+      shards
+          .scheduler()
+          .later(shards.scheduler().backoffNanos(BACKOFF, retries), () -> retry(subject));
     }
     dispatch();
   }
@@ -334,7 +335,7 @@ final class MigrationScheduler {
     Shard from = led(part.group());
     Shard to = led(target);
     KeyRange keys = tasks.firstPiece(from, part.keys());
-    StrayKeys.checkMove(to, keys, Deadline.after(TIMEOUT));
+    StrayKeys.checkMove(to, keys, shards.scheduler().deadline(TIMEOUT));
     learnOldest();
     Piece piece =
         begin(
@@ -354,7 +355,7 @@ final class MigrationScheduler {
     Shard shard = shards.get(group);
     String unused = shard.requireLeader();
     if (shard.held().stamp() == 0) { // the node that has defined the routes was lost before
-      holdFirst(shards.table(), shard, Deadline.after(TIMEOUT));
+      holdFirst(shards.table(), shard, shards.scheduler().deadline(TIMEOUT));
     }
     return shard;
   }
@@ -362,7 +363,7 @@ final class MigrationScheduler {
   /* The piece may have been taken. If not, its former group holds it for good, and all its keys are
    * open. */
   private void recall(Piece brokenOff) {
-    RouteTable table = catalog.requireNewest(Deadline.after(TIMEOUT));
+    RouteTable table = catalog.requireNewest(shards.scheduler().deadline(TIMEOUT));
     if (shards.get(table.nameOf(brokenOff.from())).leader().isEmpty()) {
       String unused =
           shards.get(table.nameOf(brokenOff.to())).requireLeader(); // it may have taken the keys
@@ -403,7 +404,7 @@ final class MigrationScheduler {
               }
               return next;
             },
-            Deadline.after(TIMEOUT));
+            shards.scheduler().deadline(TIMEOUT));
     return isWanted.test(before) ? before.attempt(keys, from, to) : null;
   }
 
@@ -425,7 +426,7 @@ final class MigrationScheduler {
   }
 
   private void change(UnaryOperator<RouteTable> change) {
-    RouteTable unused = catalog.change(change, Deadline.after(TIMEOUT));
+    RouteTable unused = catalog.change(change, shards.scheduler().deadline(TIMEOUT));
   }
 
   private long oldest(int group) {
@@ -462,7 +463,7 @@ final class MigrationScheduler {
   }
 
   private void rest(String group) {
-    resting.put(group, Deadline.after(REST));
+    resting.put(group, shards.scheduler().deadline(REST));
   }
 
   private boolean isResting(String group) {

@@ -22,7 +22,6 @@ import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.client.Batch;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.watch.CommitReader;
 import java.io.UncheckedIOException;
@@ -95,7 +94,7 @@ final class RangeMigration {
     CommitReader changes = from.access().commits().open(range, copied, 0, from::lastCommitTs);
     catchUp(changes);
     settle(to); // else the range would be closed for nothing
-    open = Deadline.after(MOST_CLOSED);
+    open = from.scheduler().deadline(MOST_CLOSED);
     long given;
     try {
       step(from, Step.CLOSE, 0);
@@ -182,7 +181,7 @@ final class RangeMigration {
 
   private Deadline deadline() {
     Deadline limit = open;
-    return limit == null ? Deadline.after(STEP) : limit;
+    return limit == null ? from.scheduler().deadline(STEP) : limit;
   }
 
   private long settle(Shard shard) {
@@ -219,7 +218,7 @@ final class RangeMigration {
 
   /* Transactions that were prepared before the range was closed may still commit in it. */
   private long give() {
-    Deadline patience = Deadline.after(PATIENCE_WITH_LOCKS);
+    Deadline patience = from.scheduler().deadline(PATIENCE_WITH_LOCKS);
     while (true) {
       try {
         return step(from, Step.GIVE, 0);
@@ -227,7 +226,7 @@ final class RangeMigration {
         if (patience.hasPassed()) {
           throw e;
         }
-        Waiting.pause(LOCKED_NANOS, "while a transaction locked a key of the range");
+        from.scheduler().pause(LOCKED_NANOS, "while a transaction locked a key of the range");
       }
     }
   }
@@ -250,9 +249,9 @@ final class RangeMigration {
   /* Copies changes until so little is missing that the range need not be closed for long. */
   private void catchUp(CommitReader changes) {
     for (int i = 0; i < MOST_ROUNDS; i++) {
-      long began = Ticker.SYSTEM.nanos();
+      long began = from.scheduler().nanos();
       follow(changes);
-      if (Ticker.SYSTEM.nanos() - began < SHORT_NANOS) {
+      if (from.scheduler().nanos() - began < SHORT_NANOS) {
         return;
       }
     }
@@ -323,7 +322,7 @@ final class RangeMigration {
    * @param after as for {@link #run}
    */
   static void tidy(Shard shard, KeyRange range, long number, long after) {
-    Supplier<Deadline> deadline = () -> Deadline.after(STEP);
+    Supplier<Deadline> deadline = () -> shard.scheduler().deadline(STEP);
     long unused = step(shard, Step.RECEIVE, range, number, after, deadline.get());
     clear(shard, range, number, deadline);
     long unusedEnd = step(shard, Step.FORGET, range, number, after, deadline.get());

@@ -96,7 +96,7 @@ final class RangeTasks {
   // ---- on the leader -------------------------------------------------------------------------
 
   private ResultProto.Builder carryOut(TaskProto task) {
-    RouteTable table = shards.catalog().requireNewest(Deadline.after(TIMEOUT));
+    RouteTable table = shards.catalog().requireNewest(shards.scheduler().deadline(TIMEOUT));
     if (!table.groups().contains(task.getGroup())) {
       throw new UnknownGroupException("group " + task.getGroup() + " has no routes");
     }
@@ -104,7 +104,9 @@ final class RangeTasks {
     return switch (task.getKindCase()) {
       case MEASURE ->
           measureHere(
-              group, Protos.range(task.getMeasure()), Dispatcher.deadline(task.getTimeoutMillis()));
+              group,
+              Protos.range(task.getMeasure()),
+              Dispatcher.deadline(task.getTimeoutMillis(), shards.scheduler()));
       case FIRST_PIECE -> firstPieceHere(group, Protos.range(task.getFirstPiece()));
       case MIGRATE -> migrateHere(table, task.getMigrate());
       case TIDY -> tidyHere(table, group);
@@ -133,7 +135,7 @@ final class RangeTasks {
   }
 
   private static ResultProto.Builder firstPieceHere(Shard from, KeyRange range) {
-    long ts = RangeMigration.settle(from, Deadline.after(TIMEOUT));
+    long ts = RangeMigration.settle(from, from.scheduler().deadline(TIMEOUT));
     try (MvccCursor cursor = from.store().openCursor(range, ts, false)) {
       long bytes = 0;
       for (int keys = 0; cursor.next(); keys++) {

@@ -71,7 +71,7 @@ final class Rerouting {
   /* Completes with the current routes: at once if they are newer, and else after a pause. */
   private CompletableFuture<RouteTable> newer(
       RouteTable than, int retries, Deadline deadline, Throwable why) {
-    long pause = BACKOFF.nanos(retries);
+    long pause = scheduler.backoffNanos(BACKOFF, retries);
     if (deadline.remainingNanos() <= pause) {
       return late(why);
     }

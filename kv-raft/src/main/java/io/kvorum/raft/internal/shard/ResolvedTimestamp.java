@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.shard;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.runtime.CompletionCause;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.HashMap;
@@ -85,7 +84,8 @@ final class ResolvedTimestamp {
                         isClosed ->
                             isClosed || wait.isDone()
                                 ? CompletableFuture.completedFuture(true)
-                                : pushes.push(shard.access(), highest, Deadline.after(TIMEOUT)));
+                                : pushes.push(
+                                    shard.access(), highest, scheduler.deadline(TIMEOUT)));
           }
         });
     scheduler.later(TIMEOUT.toNanos(), () -> hurry(each, ts));

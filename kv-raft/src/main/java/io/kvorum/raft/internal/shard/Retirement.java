@@ -5,7 +5,6 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -60,7 +59,7 @@ final class Retirement {
                 + "; if the group has lost its majority, recover or restore it first",
             null);
       } else {
-        Waiting.pause(POLL_NANOS, "while a group was retired");
+        shards.scheduler().pause(POLL_NANOS, "while a group was retired");
       }
     }
   }

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.shard;
 
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
-import io.kvorum.raft.internal.runtime.Deadline;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -61,7 +60,9 @@ final class SettledBatches {
     for (Request request : requests) {
       Object unused =
           LockResolver.urgently(
-              coordinator.access(), request, Deadline.after(TwoPhaseCommit.SETTLE));
+              coordinator.access(),
+              request,
+              coordinator.scheduler().deadline(TwoPhaseCommit.SETTLE));
     }
   }
 }

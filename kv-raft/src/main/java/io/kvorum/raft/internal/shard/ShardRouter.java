@@ -114,7 +114,7 @@ public final class ShardRouter implements Router {
   void refresh() {
     if (refreshing.compareAndSet(false, true)) {
       CompletableFuture<?> unused =
-          CompletableFuture.completedFuture(Deadline.after(REFRESH))
+          CompletableFuture.completedFuture(shards.scheduler().deadline(REFRESH))
               .thenCompose(shards.catalog()::newest)
               .whenComplete((table, error) -> refreshing.set(false));
     }

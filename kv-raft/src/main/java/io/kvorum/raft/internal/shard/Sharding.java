@@ -192,7 +192,7 @@ public final class Sharding {
 
   /** Whether a majority of a group's replicas answers, wherever they are. */
   public boolean isAnswered(String group) {
-    Deadline deadline = Deadline.after(ANSWER);
+    Deadline deadline = scheduler.deadline(ANSWER);
     try {
       long unused = shards.get(group).access().timestamps().awaitNewest(deadline);
       return true;
@@ -204,7 +204,7 @@ public final class Sharding {
   /** Whether a group has routes now. */
   public boolean isRouted(String group) {
     return catalog
-        .awaitNewest(Deadline.after(timeout))
+        .awaitNewest(scheduler.deadline(timeout))
         .map(table -> table.groups().contains(group))
         .orElse(false);
   }
@@ -216,7 +216,7 @@ public final class Sharding {
 
   /** The routes, linearizable; empty while no routes are defined. */
   public Optional<Routes> routes() {
-    return catalog.awaitNewest(Deadline.after(timeout)).map(RouteTable::routes);
+    return catalog.awaitNewest(scheduler.deadline(timeout)).map(RouteTable::routes);
   }
 
   /**
@@ -227,7 +227,7 @@ public final class Sharding {
    *     another group
    */
   public void define(Routes routes) {
-    Deadline deadline = Deadline.after(timeout);
+    Deadline deadline = scheduler.deadline(timeout);
     boolean isNew = catalog.awaitNewest(deadline).isEmpty();
     if (isNew) {
       routes.groups().forEach(group -> StrayKeys.checkRoutes(shards.get(group), routes, deadline));
@@ -264,21 +264,21 @@ public final class Sharding {
   /** All groups as one store. */
   public ReplicatedKv kv() {
     if (catalog.known().isEmpty()) {
-      Object unused = catalog.awaitNewest(Deadline.after(timeout));
+      Object unused = catalog.awaitNewest(scheduler.deadline(timeout));
     }
     return shards.table().hasFirst() ? first.kv() : first.router().client(router, timeout);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#balance}. */
   public void balance(Duration patience) {
-    Deadline deadline = Deadline.after(patience);
+    Deadline deadline = scheduler.deadline(patience);
     Object unused = catalog.awaitNewest(deadline);
     new Balancing(first.router().group(), shards, migrations, tasks, deadline).run();
   }
 
   /** See {@link io.kvorum.raft.KvGroups#ranges}. */
   public List<RoutedRange> ranges() {
-    Optional<RouteTable> table = catalog.awaitNewest(Deadline.after(timeout));
+    Optional<RouteTable> table = catalog.awaitNewest(scheduler.deadline(timeout));
     Map<String, Optional<String>> leaders = new HashMap<>();
     return table.stream()
         .flatMap(known -> known.ranges().stream())
@@ -311,13 +311,13 @@ public final class Sharding {
         return new Moment(
             ts, before.hasFirst() ? ts : firstTs, new TreeSet<>(before.furtherGroups()));
       }
-      Waiting.pause(MOVING_NANOS, "while keys were moved");
+      scheduler.pause(MOVING_NANOS, "while keys were moved");
     }
   }
 
   /** See {@link io.kvorum.raft.KvGroups#underWay}. */
   public String underWay() {
-    return catalog.awaitNewest(Deadline.after(timeout)).map(Sharding::underWay).orElse("");
+    return catalog.awaitNewest(scheduler.deadline(timeout)).map(Sharding::underWay).orElse("");
   }
 
   private static String underWay(RouteTable table) {
@@ -337,14 +337,14 @@ public final class Sharding {
 
   /** See {@link io.kvorum.raft.KvGroups#retire}. */
   public void retire(String group, Duration patience) {
-    Deadline deadline = Deadline.after(patience);
+    Deadline deadline = scheduler.deadline(patience);
     first.writes().awaitLevel(Request.PLACEMENT_LEVEL, deadline);
     new Retirement(shards, group, deadline).run();
   }
 
   /** For groups that are recovered or restored alone. */
   public GroupForks forks() {
-    return new GroupForks(catalog, first.state().store(), timeout);
+    return new GroupForks(catalog, first.state().store(), timeout, scheduler);
   }
 
   /** Whether a group is retired, as far as this node knows. Asks no other node. */
@@ -366,12 +366,12 @@ public final class Sharding {
 
   /** See {@link io.kvorum.raft.KvGroups#split}. */
   public void split(byte[] key) {
-    migrations.split(key, Deadline.after(timeout));
+    migrations.split(key, scheduler.deadline(timeout));
   }
 
   /** Moves keys to a group, see {@link io.kvorum.raft.KvGroups#move}. */
   public void move(KeyRange keys, String group, Duration patience) {
-    migrations.move(keys, group, Deadline.after(patience));
+    migrations.move(keys, group, scheduler.deadline(patience));
   }
 
   /** The catalog of placement, as far as this node knows. Asks no other node. */

@@ -75,7 +75,8 @@ final class Shards implements AutoCloseable {
     this.threads = first.threads();
     this.pushes = new TimestampPush(first.group().isLocal());
     this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.users());
-    this.recovery = new TransactionRecovery(this::byNumber, this::isRetired, lockResolver);
+    this.recovery =
+        new TransactionRecovery(this::byNumber, this::isRetired, lockResolver, first.scheduler());
     this.transactions =
         new Transactions(
             new DistributedBackend(this, first.transactions().storeId().sharded()),

@@ -247,7 +247,7 @@ final class Snapshots {
     }
 
     private CompletableFuture<Map<String, Long>> newest() {
-      return collect(question, ReadOptions.linearizable(), Deadline.after(STEP));
+      return collect(question, ReadOptions.linearizable(), shards.scheduler().deadline(STEP));
     }
 
     private CompletableFuture<Map<String, Long>> attempt(Map<String, Long> first) {
@@ -272,13 +272,13 @@ final class Snapshots {
       long ts = of(to, shard.name());
       return of(from, shard.name()) == ts
           ? CompletableFuture.completedFuture(true)
-          : shards.pushes().push(shard.access(), ts, Deadline.after(STEP));
+          : shards.pushes().push(shard.access(), ts, shards.scheduler().deadline(STEP));
     }
 
     /* A change makes the third collect the first collect of the next attempt. */
     private CompletableFuture<Map<String, Long>> validate(
         Map<String, Long> first, Map<String, Long> shown, Map<String, Long> third, long from) {
-      Deadline deadline = Deadline.after(STEP);
+      Deadline deadline = shards.scheduler().deadline(STEP);
       return each(
               question,
               (shard, keys) ->
@@ -316,7 +316,9 @@ final class Snapshots {
       KeySet asked =
           all.ranges().size() <= MOST_RANGES ? all : all.wholeGroups(shards.table().routes());
       return node.find(
-              asked.ranges(), ReadOptions.linearizable(), Deadline.after(STEP.multipliedBy(2)))
+              asked.ranges(),
+              ReadOptions.linearizable(),
+              shards.scheduler().deadline(STEP.multipliedBy(2)))
           .thenApply(this::everywhere);
     }
 

@@ -94,7 +94,7 @@ public final class SpreadingRouter implements Router {
 
   private void whenHeard() {
     if (single.group().isLocal()) {
-      ShardRouter unused = sharded(Deadline.passed());
+      ShardRouter unused = sharded(single.scheduler().passed());
     }
     waits.forEach(wait -> wait.complete(0L));
   }
@@ -135,7 +135,7 @@ public final class SpreadingRouter implements Router {
       known.refresh();
     } else if (looking.compareAndSet(false, true)) {
       CompletableFuture<?> unused =
-          CompletableFuture.completedFuture(Deadline.after(BACKGROUND))
+          CompletableFuture.completedFuture(single.scheduler().deadline(BACKGROUND))
               .thenCompose(this::find)
               .whenComplete((found, error) -> looking.set(false));
     }
@@ -403,7 +403,7 @@ public final class SpreadingRouter implements Router {
     }
 
     private Shards shards() {
-      return sharded(Deadline.after(BACKGROUND)).shards();
+      return sharded(single.scheduler().deadline(BACKGROUND)).shards();
     }
   }
 }

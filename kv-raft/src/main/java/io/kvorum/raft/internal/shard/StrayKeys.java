@@ -10,7 +10,6 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -70,7 +69,7 @@ final class StrayKeys {
       if (deadline.hasPassed()) {
         throw new UnavailableException("group " + shard.name() + " is busy with other moves", null);
       }
-      Waiting.pause(PAUSE_NANOS, "while keys were moved");
+      shard.scheduler().pause(PAUSE_NANOS, "while keys were moved");
     }
   }
 

@@ -10,6 +10,7 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionState;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -40,14 +41,17 @@ final class TransactionRecovery {
   private final LongFunction<Optional<GroupClient>> groups;
   private final LongPredicate isRetired;
   private final LockResolver lockResolver;
+  private final Ticker ticker;
 
   TransactionRecovery(
       LongFunction<Optional<GroupClient>> groups,
       LongPredicate isRetired,
-      LockResolver lockResolver) {
+      LockResolver lockResolver,
+      Ticker ticker) {
     this.isRetired = isRetired;
     this.groups = groups;
     this.lockResolver = lockResolver;
+    this.ticker = ticker;
   }
 
   /**
@@ -83,7 +87,7 @@ final class TransactionRecovery {
 
   private void tellParticipants(
       GroupClient coordinator, TransactionId id, TransactionState.Ended end) {
-    Deadline deadline = Deadline.after(TIMEOUT);
+    Deadline deadline = ticker.deadline(TIMEOUT);
     List<CompletableFuture<Long>> told =
         end.participants().stream()
             .filter(number -> !isRetired.test(number)) // its part had ended before its keys left
@@ -108,7 +112,8 @@ final class TransactionRecovery {
   private void settleOld(GroupClient group, TransactionId id, long ageMillis, Set<Long> silent) {
     if (isRetired.test(
         id.high())) { // prepared by old routes, after all that it has decided had ended
-      CompletableFuture<Long> unused = LockResolver.tell(group, id, false, Deadline.after(TIMEOUT));
+      CompletableFuture<Long> unused =
+          LockResolver.tell(group, id, false, ticker.deadline(TIMEOUT));
       return;
     }
     Optional<GroupClient> coordinator = replica(id.high());
@@ -118,7 +123,7 @@ final class TransactionRecovery {
         || silent.contains(id.high())) {
       return;
     }
-    Deadline deadline = Deadline.after(TIMEOUT);
+    Deadline deadline = ticker.deadline(TIMEOUT);
     try {
       boolean isLost =
           ageMillis > LOST_MILLIS

@@ -21,7 +21,6 @@ import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.submit.PendingWrite;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,7 +86,7 @@ final class TwoPhaseCommit {
   private final Deadline deadline;
   private final Deadline waitEnd;
   private final long earlierTs; // of the coordinator, before any group has prepared
-  private final long begun = Ticker.SYSTEM.nanos();
+  private final long begun;
   private final AtomicLong lifeMillis = new AtomicLong(Long.MAX_VALUE); // the shortest
   private final Set<String> mayBePrepared = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
@@ -110,6 +109,7 @@ final class TwoPhaseCommit {
       Consumer<Outcome> refused,
       SettledBatches settled,
       Deadline deadline) {
+    this.begun = deadline.ticker().nanos();
     this.parts = new LinkedHashMap<>(parts);
     this.groups = List.copyOf(parts.keySet());
     Shard lastWriter =
@@ -270,8 +270,10 @@ final class TwoPhaseCommit {
     CompletableFuture<Boolean> paused = new CompletableFuture<>();
     if (mayWait(refusals)
         && coordinator.scheduler().retry(BACKOFF, retries, waitEnd, () -> paused.complete(true))) {
-      return Ticker.SYSTEM.completeOnTimeout(
-          paused, false, LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS); // the timer has closed
+      return coordinator
+          .scheduler()
+          .completeOnTimeout(
+              paused, false, LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS); // the timer has closed
     }
     abort();
     Refusal first = refusals.get(0);
@@ -302,7 +304,8 @@ final class TwoPhaseCommit {
   private void abort() {
     for (Shard shard : groups) {
       if (mayBePrepared.contains(shard.name())) {
-        Object unused = LockResolver.tell(shard.access(), id, false, Deadline.after(SETTLE));
+        Object unused =
+            LockResolver.tell(shard.access(), id, false, coordinator.scheduler().deadline(SETTLE));
       }
     }
   }
@@ -352,7 +355,7 @@ final class TwoPhaseCommit {
     if (coordinatorsTs == 0) {
       return LogTime.after(earlierTs, Math.min(lifeMillis.get(), LOCK.toMillis()));
     }
-    long passed = TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begun) + 1;
+    long passed = TimeUnit.NANOSECONDS.toMillis(coordinator.scheduler().nanos() - begun) + 1;
     return LogTime.after(coordinatorsTs, Math.max(0, lifeMillis.get() - passed));
   }
 
@@ -369,7 +372,9 @@ final class TwoPhaseCommit {
 
   private CompletableFuture<Commit> tellParticipants(Commit decided) {
     Deadline settle =
-        deadline.remainingNanos() > SETTLE.toNanos() ? deadline : Deadline.after(SETTLE);
+        deadline.remainingNanos() > SETTLE.toNanos()
+            ? deadline
+            : coordinator.scheduler().deadline(SETTLE);
     coordinator.writes().noteOwn(decided.timestamp());
     List<CompletableFuture<Long>> told = new ArrayList<>();
     CompletableFuture<Long> highest = CompletableFuture.completedFuture(decided.timestamp());

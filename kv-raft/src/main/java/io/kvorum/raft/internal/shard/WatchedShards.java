@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.shard;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.RecordedCommit;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.watch.WatchedGroups;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +67,7 @@ final class WatchedShards implements WatchedGroups {
     watched = isKnown ? writers : List.of();
     movedAt = table.isUnchangedSince(ts) ? 0 : table.since(range);
     if (!isKnown) {
-      Object unused = shards.catalog().newest(Deadline.after(TIMEOUT));
+      Object unused = shards.catalog().newest(shards.scheduler().deadline(TIMEOUT));
     }
     return isKnown ? shares : List.of();
   }

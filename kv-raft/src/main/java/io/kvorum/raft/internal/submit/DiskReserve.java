@@ -36,6 +36,7 @@ public final class DiskReserve {
   private final LongSupplier freeBytes;
 
   private final AtomicLong nextReading;
+  private final Ticker ticker;
   private volatile long free;
   private volatile boolean low;
 
@@ -44,11 +45,12 @@ public final class DiskReserve {
    * @param reserveBytes the space that must stay free
    * @param freeBytes returns the free space; 0 when that is not known
    */
-  public DiskReserve(String node, long reserveBytes, LongSupplier freeBytes) {
+  public DiskReserve(String node, long reserveBytes, LongSupplier freeBytes, Ticker ticker) {
     this.node = node;
     this.reserveBytes = reserveBytes;
     this.freeBytes = freeBytes;
-    this.nextReading = new AtomicLong(Ticker.SYSTEM.nanos() + READING_NANOS);
+    this.ticker = ticker;
+    this.nextReading = new AtomicLong(ticker.nanos() + READING_NANOS);
     read();
   }
 
@@ -105,7 +107,7 @@ public final class DiskReserve {
 
   /** Reads the free space, unless another caller has just done so. */
   public void look() {
-    long now = Ticker.SYSTEM.nanos();
+    long now = ticker.nanos();
     long next = nextReading.get();
     if (now - next >= 0 && nextReading.compareAndSet(next, now + READING_NANOS)) {
       read();

@@ -15,15 +15,18 @@ final class GatedCommand implements ProposalGate {
   private static final long NOT_YET = 0;
 
   private final ByteString command;
-  private final long proposed = Ticker.SYSTEM.nanos();
+  private final long proposed;
+  private final Ticker ticker;
   private volatile boolean passed;
 
   // Written by the thread that hands the entry over to be applied, before that.
   private long logged;
   private volatile long committed = NOT_YET;
 
-  GatedCommand(ByteString command) {
+  GatedCommand(ByteString command, Ticker ticker) {
     this.command = command;
+    this.ticker = ticker;
+    this.proposed = ticker.nanos();
   }
 
   @Override
@@ -44,7 +47,7 @@ final class GatedCommand implements ProposalGate {
   @Override
   public void committed(long loggedNanos) {
     logged = loggedNanos;
-    committed = Ticker.SYSTEM.nanos() | 1; // not the word for "not yet"
+    committed = ticker.nanos() | 1; // not the word for "not yet"
   }
 
   /**
@@ -61,7 +64,7 @@ final class GatedCommand implements ProposalGate {
             proposed - begun,
             Math.max(0, logged - proposed),
             Math.max(0, then - logged),
-            Math.max(0, Ticker.SYSTEM.nanos() - then));
+            Math.max(0, ticker.nanos() - then));
   }
 
   @Override

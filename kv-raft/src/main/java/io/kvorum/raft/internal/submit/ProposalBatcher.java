@@ -279,7 +279,7 @@ final class ProposalBatcher {
   private void propose(List<Member> group) {
     long began = scheduler.ticker().nanos();
     GatedCommand proposal =
-        new GatedCommand(CommandPart.join(group.stream().map(Member::command).toList()));
+        new GatedCommand(CommandPart.join(group.stream().map(Member::command).toList()), scheduler);
     CompletableFuture<Void> unused =
         proposer
             .apply(proposal)

@@ -14,7 +14,6 @@ import io.kvorum.raft.internal.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.OpenCalls;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.store.Platform;
 import java.util.List;
@@ -67,7 +66,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   private final AtomicInteger holds = new AtomicInteger(1);
   private final @Nullable WriteEvent event =
       Platform.HAS_FLIGHT_RECORDER ? WriteEvent.begun() : null;
-  private final long begun = Ticker.SYSTEM.nanos();
+  private final long begun;
   private volatile @Nullable CompletableFuture<Boolean> callInDoubt;
   private @Nullable EntryTimes entry; // of the thread that settles it
 
@@ -81,6 +80,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     this.content = content;
     this.deadline = deadline;
     this.left = left;
+    this.begun = submitter.scheduler().nanos();
   }
 
   @Override
@@ -160,7 +160,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   private void tryLater(String why) {
-    long pause = Math.min(progress.pauseFor(why), deadline.remainingNanos());
+    long pause = Math.min(progress.pauseFor(why, submitter.scheduler()), deadline.remainingNanos());
     submitter.scheduler().later(pause, this::attempt);
   }
 
@@ -384,7 +384,11 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     release();
     if (event != null) {
       event.ended(
-          submitter.route().self(), content.size(), Ticker.SYSTEM.nanos() - begun, entry, error);
+          submitter.route().self(),
+          content.size(),
+          submitter.scheduler().nanos() - begun,
+          entry,
+          error);
     }
     if (error != null) {
       result.completeExceptionally(error);

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.submit;
 
 import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -108,9 +109,9 @@ final class SubmissionState {
   }
 
   /** Records why the submission has to wait, and returns for how long. */
-  synchronized long pauseFor(String why) {
+  synchronized long pauseFor(String why, Scheduler scheduler) {
     trouble = why;
-    return BACKOFF.nanos(retries++);
+    return scheduler.backoffNanos(BACKOFF, retries++);
   }
 
   /** Why the submission had to wait the last time. */

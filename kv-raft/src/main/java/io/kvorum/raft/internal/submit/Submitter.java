@@ -12,7 +12,6 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
@@ -77,8 +76,7 @@ public final class Submitter {
     this.delayed = new InFlight(maxRequests, maxBytes);
     this.groups =
         new ProposalBatcher(route::propose, scheduler, ProposalBatcher.GROUP_BYTES, observer);
-    this.sessions =
-        new WriteSessions(this::beside, scheduler, sessionTimeToLive, Ticker.SYSTEM::nanos);
+    this.sessions = new WriteSessions(this::beside, scheduler, sessionTimeToLive, scheduler::nanos);
     this.turns = new Turns(route, scheduler);
     this.maxCommandBytes = maxCommandBytes;
   }
@@ -282,7 +280,7 @@ public final class Submitter {
     return reserve;
   }
 
-  Scheduler scheduler() {
+  public Scheduler scheduler() {
     return scheduler;
   }
 

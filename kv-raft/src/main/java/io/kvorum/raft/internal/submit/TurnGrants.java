@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +74,7 @@ final class TurnGrants {
    */
   CompletableFuture<Runnable> take(ByteString key, long since) {
     String leader = route.leader().orElse(route.self());
-    long number = ThreadLocalRandom.current().nextLong();
+    long number = scheduler.random().nextLong();
     Runnable end = () -> tell(leader, new PeerRequest.Turn(Step.END, number, key));
     CompletableFuture<Runnable> granted = new CompletableFuture<>();
     Future<?> late = scheduler.after(PATIENCE_NANOS, () -> granted.complete(end));

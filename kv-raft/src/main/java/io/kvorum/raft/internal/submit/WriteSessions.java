@@ -296,7 +296,7 @@ public final class WriteSessions {
   }
 
   private CompletableFuture<Outcome> submit(Request request, Duration timeout) {
-    return log.apply(Commands.of(request), Deadline.after(timeout))
+    return log.apply(Commands.of(request), scheduler.deadline(timeout))
         .thenApply(reply -> reply.outcomes().get(0));
   }
 }

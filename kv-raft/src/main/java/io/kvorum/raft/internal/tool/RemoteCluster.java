@@ -96,7 +96,7 @@ public final class RemoteCluster implements AutoCloseable {
   private final @Nullable String contact;
   private final KnownCluster known;
   private final ClientContext context;
-  private final Observation observation = new Observation();
+  private final Observation observation;
 
   // written under this
   private final Map<String, RemoteGroup> further = new ConcurrentHashMap<>();
@@ -118,9 +118,17 @@ public final class RemoteCluster implements AutoCloseable {
    * @throws UnavailableException if no node answers, with the reasons
    */
   public RemoteCluster(
-      List<String> addresses, Dialling dialling, Duration timeout, boolean marksLeased) {
+      List<String> addresses,
+      Dialling dialling,
+      Duration timeout,
+      boolean marksLeased,
+      Scheduler scheduler) {
     this(
-        reach(addresses.stream().map(String::strip).distinct().toList(), dialling, timeout),
+        reach(
+            addresses.stream().map(String::strip).distinct().toList(),
+            dialling,
+            timeout,
+            scheduler),
         marksLeased);
   }
 
@@ -132,6 +140,7 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   private RemoteCluster(Start start, boolean marksLeased) {
+    this.observation = new Observation(start.scheduler());
     Contact reached = start.contact();
     this.id = start.id();
     this.settings = start.settings();
@@ -139,7 +148,7 @@ public final class RemoteCluster implements AutoCloseable {
     this.scheduler = start.scheduler();
     this.links = start.links();
     this.contact = reached == null ? null : reached.address();
-    this.known = new KnownCluster(cluster, settings.valueBytes(), scheduler.ticker());
+    this.known = new KnownCluster(cluster, settings.valueBytes(), scheduler);
     if (reached != null) {
       known.accept(reached.report(), reached.askedNanos());
     }
@@ -150,7 +159,11 @@ public final class RemoteCluster implements AutoCloseable {
             scheduler,
             new CallThreads(id, scheduler),
             NodeBlobs.open(
-                id, LocalBlobs.NONE, BLOBS_IN_MEMORY, new DiskReserve(id, 0, () -> Long.MAX_VALUE)),
+                id,
+                LocalBlobs.NONE,
+                BLOBS_IN_MEMORY,
+                new DiskReserve(id, 0, () -> Long.MAX_VALUE, start.scheduler()),
+                start.scheduler()),
             new Subscriptions(id, scheduler),
             links,
             this::nodes,
@@ -172,7 +185,8 @@ public final class RemoteCluster implements AutoCloseable {
     return new Start(id, settings, scheduler, links, null);
   }
 
-  private static Start reach(List<String> seeds, Dialling dialling, Duration timeout) {
+  private static Start reach(
+      List<String> seeds, Dialling dialling, Duration timeout, Scheduler scheduler) {
     Function<Map<String, String>, ClientSettings> settings =
         report ->
             new ClientSettings(
@@ -185,7 +199,7 @@ public final class RemoteCluster implements AutoCloseable {
                     .orElse(NodeSettings.MAX_VALUE_BYTES),
                 REQUESTS_IN_FLIGHT,
                 BYTES_IN_FLIGHT,
-                Scheduler.SYSTEM);
+                scheduler);
     Start start = begin(settings.apply(Map.of()));
     try {
       Contact contact = contact(start);
@@ -203,7 +217,8 @@ public final class RemoteCluster implements AutoCloseable {
     for (String address : start.settings().seeds()) {
       try {
         long asked = start.scheduler().ticker().nanos();
-        return new Contact(address, new RemoteReplica(address, start.links()).status(), asked);
+        return new Contact(
+            address, new RemoteReplica(address, start.links(), start.scheduler()).status(), asked);
       } catch (UnavailableException e) {
         silent.add(e.getMessage() + TlsHint.of(start.settings().network(), e));
       }
@@ -275,13 +290,13 @@ public final class RemoteCluster implements AutoCloseable {
    */
   public RemoteReplica replica(@Nullable String group) {
     if (group == null && contact != null) {
-      return new RemoteReplica(contact, links);
+      return new RemoteReplica(contact, links, scheduler);
     }
     PeerLinks ofGroup =
         group == null ? links : links.inGroup(NodeSettings.groupId(cluster, group), Map::of);
     List<String> silent = new ArrayList<>();
     for (String address : settings.seeds()) {
-      RemoteReplica replica = new RemoteReplica(address, ofGroup);
+      RemoteReplica replica = new RemoteReplica(address, ofGroup, scheduler);
       try {
         Map<String, String> unused = replica.status();
         return replica;
@@ -300,7 +315,7 @@ public final class RemoteCluster implements AutoCloseable {
   public ReplicatedKv kv(@Nullable String group) {
     RemoteGroup remote = group == null ? first() : further(group);
     if (contact != null) {
-      remote.awaitLevel(Deadline.after(settings.timeout()));
+      remote.awaitLevel(scheduler.deadline(settings.timeout()));
     }
     SingleGroup router = router(remote, group);
     return router.client(group == null ? whole(router, remote) : router, settings.timeout());
@@ -321,7 +336,7 @@ public final class RemoteCluster implements AutoCloseable {
    * @throws UnavailableException if no routes are defined
    */
   public ReplicatedKv sharded() {
-    ShardRouter router = shardRouter(Deadline.after(settings.timeout()));
+    ShardRouter router = shardRouter(scheduler.deadline(settings.timeout()));
     return router.hasFirst() ? kv(null) : router(first(), null).client(router, settings.timeout());
   }
 
@@ -350,7 +365,10 @@ public final class RemoteCluster implements AutoCloseable {
   /** As {@link io.kvorum.raft.KvGroups#backup}, into a folder of this host. */
   public Instant backupAll(Path folder) {
     return GroupsArchiver.once(
-        id, new RemoteGroups(replica(null), first(), this::further, settings.timeout()), folder);
+        id,
+        new RemoteGroups(replica(null), first(), this::further, settings.timeout()),
+        folder,
+        scheduler);
   }
 
   /** The longest value that is written in one piece. */

@@ -54,9 +54,9 @@ public final class RunningGroup implements AutoCloseable {
   private final Network network;
   private final @Nullable String name;
   private final View first;
+  private final Ticker ticker;
   private @Nullable View further; // guarded by this
-  private final MembersChange change =
-      new MembersChange(this::ask, member -> askCondition(member.address()));
+  private final MembersChange change;
 
   /**
    * Connects when it is first asked.
@@ -66,8 +66,8 @@ public final class RunningGroup implements AutoCloseable {
    * @param dialling in plain text, or by TLS with a certificate of a member
    * @throws io.kvorum.api.InvalidArgumentException if an address is invalid
    */
-  public RunningGroup(List<String> addresses, Duration timeout, Dialling dialling) {
-    this(addresses, timeout, dialling, null);
+  public RunningGroup(List<String> addresses, Duration timeout, Dialling dialling, Ticker ticker) {
+    this(addresses, timeout, dialling, null, ticker);
   }
 
   /**
@@ -76,7 +76,13 @@ public final class RunningGroup implements AutoCloseable {
    * @param name as in {@link io.kvorum.raft.KvGroups}; null: their first group
    */
   public RunningGroup(
-      List<String> addresses, Duration timeout, Dialling dialling, @Nullable String name) {
+      List<String> addresses,
+      Duration timeout,
+      Dialling dialling,
+      @Nullable String name,
+      Ticker ticker) {
+    this.ticker = ticker;
+    this.change = new MembersChange(this::ask, member -> askCondition(member.address()), ticker);
     Deadline.checkTimeout(timeout, "timeout");
     this.addresses = addresses.stream().map(String::trim).toList();
     this.addresses.forEach(HostNames::check);
@@ -94,7 +100,9 @@ public final class RunningGroup implements AutoCloseable {
    */
   public SortedMap<String, GroupMember> members() {
     return Conditions.addTo(
-            view().leaderOrContact().view().members(), member -> askCondition(member.address()))
+            view().leaderOrContact().view().members(),
+            member -> askCondition(member.address()),
+            ticker)
         .join();
   }
 
@@ -149,7 +157,8 @@ public final class RunningGroup implements AutoCloseable {
     if (name == null) {
       return first;
     } else if (further == null) {
-      Map<String, String> report = new RemoteReplica(first.contact().node(), first.links).status();
+      Map<String, String> report =
+          new RemoteReplica(first.contact().node(), first.links, ticker).status();
       further = new View(NodeSettings.groupId(report.getOrDefault("cluster", ""), name), first);
     }
     return further;
@@ -162,7 +171,7 @@ public final class RunningGroup implements AutoCloseable {
 
     /** Both arguments are null for the first group. */
     View(@Nullable UUID group, @Nullable View ofFirst) {
-      cache = new LeaderCache(group, this::askMembers, this::nodes, null, Ticker.SYSTEM);
+      cache = new LeaderCache(group, this::askMembers, this::nodes, null, ticker);
       links =
           ofFirst == null
               ? PeerLinks.ofClient(
@@ -178,7 +187,7 @@ public final class RunningGroup implements AutoCloseable {
 
     /* A failure becomes a refusal whose words tell the operator what to do. */
     private CompletableFuture<PeerAnswer> askMembers(String node) {
-      return Ticker.SYSTEM
+      return ticker
           .orTimeout(
               links.ask(node, new PeerRequest.AskMembers()),
               timeout.toMillis(),
@@ -197,7 +206,7 @@ public final class RunningGroup implements AutoCloseable {
 
     /** The first node that answers, beginning with the given addresses. */
     Told contact() {
-      Deadline search = Deadline.after(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH);
+      Deadline search = ticker.deadline(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH);
       while (true) {
         Optional<Told> told = cache.askFirst().join();
         if (told.isPresent()) {

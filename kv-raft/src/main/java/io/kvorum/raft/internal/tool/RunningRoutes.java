@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.remote.CallEffect;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.List;
@@ -24,14 +25,16 @@ public final class RunningRoutes {
 
   private final RunningGroup nodes;
   private final Duration timeout;
+  private final Ticker ticker;
 
   /**
    * @param nodes the first group of the nodes
    * @param timeout of each call
    */
-  public RunningRoutes(RunningGroup nodes, Duration timeout) {
+  public RunningRoutes(RunningGroup nodes, Duration timeout, Ticker ticker) {
     this.nodes = nodes;
     this.timeout = timeout;
+    this.ticker = ticker;
   }
 
   /**
@@ -129,7 +132,7 @@ public final class RunningRoutes {
   }
 
   private ResultProto ask(CallEffect effect, CallProto.Builder call) {
-    Deadline deadline = Deadline.after(timeout.plus(GRACE));
+    Deadline deadline = ticker.deadline(timeout.plus(GRACE));
     return nodes.withOne(
         (address, links) ->
             Waiting.until(

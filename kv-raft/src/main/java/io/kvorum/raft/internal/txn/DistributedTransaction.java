@@ -10,6 +10,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,14 +54,16 @@ public final class DistributedTransaction implements Transaction, TransactionVie
 
   private final Routes routes;
   private final Snapshots snapshots;
+  private final Ticker ticker;
   private final BodyThread thread = new BodyThread();
   private final SortedMap<String, OpenTransaction> parts = new TreeMap<>(Comparator.reverseOrder());
   private boolean isMistaken;
   private @Nullable Consumer<Commit> listener;
 
-  public DistributedTransaction(Routes routes, Snapshots snapshots) {
+  public DistributedTransaction(Routes routes, Snapshots snapshots, Ticker ticker) {
     this.routes = routes;
     this.snapshots = snapshots;
+    this.ticker = ticker;
   }
 
   /** The parts that have read or written something, by group, in the order in which they lock. */
@@ -93,7 +96,11 @@ public final class DistributedTransaction implements Transaction, TransactionVie
         group,
         name ->
             new OpenTransaction(
-                snapshots.store(name), snapshots.checks(name), snapshots.begin(name), thread));
+                snapshots.store(name),
+                snapshots.checks(name),
+                snapshots.begin(name),
+                thread,
+                ticker));
   }
 
   private OpenTransaction partOf(byte[] key) {

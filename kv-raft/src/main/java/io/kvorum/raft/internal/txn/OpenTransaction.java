@@ -46,8 +46,9 @@ public final class OpenTransaction implements Transaction {
   private final StoreReader store;
   private final ArgumentChecks checks;
   private final long readTs;
-  private final long begun = Ticker.SYSTEM.nanos();
+  private final long begun;
   private final BodyThread thread;
+  private final Ticker ticker;
 
   private final NavigableMap<byte[], Mutation> writes = new TreeMap<>(Arrays::compareUnsigned);
 
@@ -74,16 +75,19 @@ public final class OpenTransaction implements Transaction {
   /**
    * @param readTs a timestamp at or below which nothing commits any more
    */
-  public OpenTransaction(StoreReader store, ArgumentChecks checks, long readTs) {
-    this(store, checks, readTs, new BodyThread());
+  public OpenTransaction(StoreReader store, ArgumentChecks checks, long readTs, Ticker ticker) {
+    this(store, checks, readTs, new BodyThread(), ticker);
   }
 
   /** Creates a part of a transaction over several groups, whose body runs in the given thread. */
-  OpenTransaction(StoreReader store, ArgumentChecks checks, long readTs, BodyThread thread) {
+  OpenTransaction(
+      StoreReader store, ArgumentChecks checks, long readTs, BodyThread thread, Ticker ticker) {
     this.store = store;
     this.checks = checks;
     this.readTs = readTs;
     this.thread = thread;
+    this.ticker = ticker;
+    this.begun = ticker.nanos();
   }
 
   /** The body has returned or thrown: any reference that it kept to this object is useless now. */
@@ -117,7 +121,7 @@ public final class OpenTransaction implements Transaction {
 
   /** How long ago the transaction began. */
   public long millisOpen() {
-    return TimeUnit.NANOSECONDS.toMillis(Ticker.SYSTEM.nanos() - begun);
+    return TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - begun);
   }
 
   /** The reads that the state machine is to check, and the writes that it is to apply. */

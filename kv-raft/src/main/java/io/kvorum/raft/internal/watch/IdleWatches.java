@@ -37,16 +37,18 @@ final class IdleWatches {
   private final CheckpointableStore store;
   private final AppliedWaiters applied;
   private final Executor threads;
+  private final Ticker ticker;
 
   // guarded by this
   private final Set<Reader> idle = new LinkedHashSet<>();
   private long position;
   private boolean walks;
 
-  IdleWatches(CheckpointableStore store, AppliedWaiters applied, Executor threads) {
+  IdleWatches(CheckpointableStore store, AppliedWaiters applied, Executor threads, Ticker ticker) {
     this.store = store;
     this.applied = applied;
     this.threads = threads;
+    this.ticker = ticker;
   }
 
   /** The reader of one watch. */
@@ -99,7 +101,7 @@ final class IdleWatches {
       }
       return untilProgress == ProgressTimer.NOTHING
           ? wake
-          : Ticker.SYSTEM.completeOnTimeout(wake, ts, untilProgress, TimeUnit.NANOSECONDS);
+          : ticker.completeOnTimeout(wake, ts, untilProgress, TimeUnit.NANOSECONDS);
     }
 
     private void leave(CompletableFuture<Long> wake) {

@@ -45,6 +45,7 @@ final class Subscription implements Flow.Subscription, Runnable {
   private final Consumer<Subscription> whenEnded;
   private final CommitReader reader;
   private final ProgressTimer progress;
+  private final Ticker ticker;
 
   private final AtomicLong demand = new AtomicLong();
   private final AtomicInteger work = new AtomicInteger(1);
@@ -67,9 +68,11 @@ final class Subscription implements Flow.Subscription, Runnable {
       ProgressTimer progress,
       LongFunction<CompletableFuture<Long>> whenApplied,
       Executor threads,
-      Consumer<Subscription> whenEnded) {
+      Consumer<Subscription> whenEnded,
+      Ticker ticker) {
     this.subscriber = subscriber;
     this.reader = reader;
+    this.ticker = ticker;
     this.position = reader.position();
     this.progress = progress;
     this.whenApplied = whenApplied;
@@ -266,7 +269,7 @@ final class Subscription implements Flow.Subscription, Runnable {
       return;
     }
     set =
-        Ticker.SYSTEM.completeOnTimeout(
+        ticker.completeOnTimeout(
             new CompletableFuture<Boolean>(), true, nanos, TimeUnit.NANOSECONDS);
     alarm = set;
     CompletableFuture<Void> unused = set.thenRun(this::wake);

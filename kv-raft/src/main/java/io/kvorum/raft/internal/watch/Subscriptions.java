@@ -6,7 +6,6 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.UserThreads;
 import java.time.Duration;
 import java.util.Objects;
@@ -31,6 +30,7 @@ public class Subscriptions {
   /** How many subscribers can wait or be slow before the others wait for them. */
   private static final int MOST_HELD_UP = 1_024;
 
+  final Scheduler scheduler;
   final UserThreads threads;
   final Set<Subscription> open = ConcurrentHashMap.newKeySet();
   private final AtomicInteger count = new AtomicInteger();
@@ -38,6 +38,7 @@ public class Subscriptions {
 
   /** With threads named after the node; each subscriber can hold up only its own thread. */
   public Subscriptions(String node, Scheduler scheduler) {
+    this.scheduler = scheduler;
     this.threads =
         new UserThreads("kvorum-" + node + "-watch", FEW_THREADS, MOST_HELD_UP + 1, scheduler);
   }
@@ -54,7 +55,7 @@ public class Subscriptions {
       @Nullable Duration progressEvery) {
     return subscriber -> {
       MergedReader reader = new MergedReader(groups.get(), range, afterTs);
-      ProgressTimer progress = new ProgressTimer(progressEvery, afterTs, Ticker.SYSTEM::nanos);
+      ProgressTimer progress = new ProgressTimer(progressEvery, afterTs, scheduler::nanos);
       subscribe(
           Objects.requireNonNull(subscriber, "subscriber"),
           reader,
@@ -74,7 +75,8 @@ public class Subscriptions {
       return;
     }
     Subscription subscription =
-        new Subscription(subscriber, reader, progress, whenReached, threads, this::ended);
+        new Subscription(
+            subscriber, reader, progress, whenReached, threads, this::ended, scheduler);
     open.add(subscription);
     if (count.incrementAndGet() > MOST) {
       subscription.end(

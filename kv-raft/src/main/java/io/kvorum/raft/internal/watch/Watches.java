@@ -8,7 +8,6 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.RecordedCommit;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
 import java.util.Objects;
@@ -39,7 +38,7 @@ public final class Watches extends Subscriptions {
     this.store = store;
     this.applied = applied;
     this.epochMillis = epochMillis;
-    this.idle = new IdleWatches(store, applied, threads);
+    this.idle = new IdleWatches(store, applied, threads, scheduler);
   }
 
   /**
@@ -50,7 +49,7 @@ public final class Watches extends Subscriptions {
   public Flow.Publisher<CommitEvent> publisher(
       KeyRange range, long afterTs, @Nullable Duration progressEvery) {
     return subscriber -> {
-      ProgressTimer progress = new ProgressTimer(progressEvery, afterTs, Ticker.SYSTEM::nanos);
+      ProgressTimer progress = new ProgressTimer(progressEvery, afterTs, scheduler::nanos);
       IdleWatches.Reader reader = idle.reader(range, afterTs, progress);
       subscribe(
           Objects.requireNonNull(subscriber, "subscriber"), reader, reader::whenNeeded, progress);

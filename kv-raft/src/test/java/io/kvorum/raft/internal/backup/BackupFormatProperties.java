@@ -11,6 +11,7 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.interpret.LogTime;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -117,14 +118,14 @@ class BackupFormatProperties {
   @Example
   void aMomentIsAddedWithoutReadingTheEarlierOnes() throws IOException {
     Moment moment = new Moment(LogTime.ofMillis(1000), 1, new TreeSet<>());
-    Moments.add(folder, moment, new TreeSet<>());
+    Moments.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
     String line = Files.readAllLines(Moments.file(folder)).get(1);
     long whole = 3L << 30;
     try (RandomAccessFile file = new RandomAccessFile(Moments.file(folder).toFile(), "rw")) {
       file.seek(whole - 1); // a hole, which takes no space
       file.write(("\n" + "a line without an end ".repeat(500)).getBytes(UTF_8));
 
-      Moments.add(folder, moment, new TreeSet<>());
+      Moments.add(folder, moment, new TreeSet<>(), Scheduler.SYSTEM);
 
       file.seek(whole);
       byte[] added = new byte[Math.toIntExact(file.length() - whole)];
@@ -140,7 +141,7 @@ class BackupFormatProperties {
     for (int i = 1; i <= 3; i++) {
       long ts = LogTime.ofMillis(i * 1000L + random.nextInt(1000));
       written.add(new Moment(ts, ts - random.nextInt(99), new TreeSet<>(Set.of("a", "b" + i))));
-      Moments.add(folder, written.get(i - 1), new TreeSet<>());
+      Moments.add(folder, written.get(i - 1), new TreeSet<>(), Scheduler.SYSTEM);
     }
     assertThat(new Moments(folder).all()).isEqualTo(written);
     assertEachHarmIsRefused(

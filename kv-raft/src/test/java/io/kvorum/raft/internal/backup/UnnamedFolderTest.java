@@ -19,6 +19,7 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
@@ -71,7 +72,7 @@ class UnnamedFolderTest {
           public void close() {}
         };
     folder = dir.resolve("backups");
-    Backups.write(source, folder, Cancellation.NEVER);
+    Backups.write(source, folder, Cancellation.NEVER, Scheduler.SYSTEM);
   }
 
   @Test
@@ -109,7 +110,8 @@ class UnnamedFolderTest {
     for (int i = 1; i <= 2; i++) {
       RestorePlan plan = new RestorePlan(folder);
       try (KeptLog log =
-          KeptLog.resume(plan, KeptLog.tip(plan, Cancellation.NEVER).orElseThrow())) {
+          KeptLog.resume(
+              plan, KeptLog.tip(plan, Cancellation.NEVER).orElseThrow(), Scheduler.SYSTEM)) {
         var entry =
             new LogReplay.Entry(
                 new LogPosition(3, 101 + i), Commands.of(new Request.Clock(THEN + i)));

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,7 @@ final class BlobRepairTest {
 
   @TempDir Path folder;
   private BlobStore store;
-  private final BlobReaders readers = new BlobReaders();
+  private final BlobReaders readers = new BlobReaders(Scheduler.SYSTEM);
   private final Set<String> groups = ConcurrentHashMap.newKeySet();
   private final Group first = new Group();
   private final Group second = new Group();
@@ -80,7 +81,7 @@ final class BlobRepairTest {
     store = BlobStore.open(folder);
     groups.addAll(Set.of("first", "second"));
     Duration soon = Duration.ofMillis(20);
-    keeper = new BlobRepair("n1", store, readers, () -> groups, soon, soon);
+    keeper = new BlobRepair("n1", store, readers, () -> groups, soon, soon, Scheduler.SYSTEM);
     keeper.add("first", first);
     keeper.add("second", second);
   }

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.blob;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,10 +39,11 @@ final class TestNodes {
               new BlobBudget(BUDGET),
               new BlobBudget(BUDGET),
               new ConcurrentHashMap<>(),
-              new BlobReaders(),
-              new DiskReserve(id, 0, () -> 1),
+              new BlobReaders(Scheduler.SYSTEM),
+              new DiskReserve(id, 0, () -> 1, Scheduler.SYSTEM),
               new ForkJoinPool(1),
-              new Activity()));
+              new Activity(Scheduler.SYSTEM),
+              Scheduler.SYSTEM));
     }
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,7 @@ final class ClockQuestionsTest {
   @Test
   void asksAgainOnlyThoseThatHaveNotAnswered() {
     List<String> asked = new ArrayList<>();
-    GroupClock clock = new GroupClock("n1", () -> HOUR, new SkippedTime());
+    GroupClock clock = new GroupClock("n1", () -> HOUR, System::nanoTime, new SkippedTime());
     ClockQuestions questions =
         new ClockQuestions(
             clock,
@@ -35,7 +36,8 @@ final class ClockQuestionsTest {
             (replica, question) -> {
               asked.add(replica);
               return answers.get(replica);
-            });
+            },
+            Scheduler.SYSTEM);
     questions.turn();
     assertThat(asked).containsExactlyInAnyOrder("n2", "n3", "n4");
     questions.turn();

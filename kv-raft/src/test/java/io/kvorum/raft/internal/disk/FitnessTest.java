@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.raft.Voters;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +35,7 @@ final class FitnessTest {
   private Fitness fitness = withReserve(0);
 
   private Fitness withReserve(long bytes) {
-    DiskReserve reserve = new DiskReserve("n1", bytes, () -> 1);
+    DiskReserve reserve = new DiskReserve("n1", bytes, () -> 1, Scheduler.SYSTEM);
     return new Fitness(new Three(), 1_000, reserve, () -> damage, List.of(() -> write));
   }
 

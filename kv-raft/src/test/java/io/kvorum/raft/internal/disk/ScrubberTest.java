@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class ScrubberTest {
 
-  private final Scrubber scrubber = new Scrubber();
+  private final Scrubber scrubber = new Scrubber(Scheduler.SYSTEM);
   private final List<String> read = new ArrayList<>();
 
   @Test

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.observe.NodeListener;
 import java.util.List;
@@ -29,7 +30,7 @@ class CallbacksTest {
   private final AtomicReference<Optional<Throwable>> failure =
       new AtomicReference<>(Optional.empty());
   private final AtomicLong free = new AtomicLong(5_000);
-  private final DiskReserve reserve = new DiskReserve("n1", RESERVE, free::get);
+  private final DiskReserve reserve = new DiskReserve("n1", RESERVE, free::get, Scheduler.SYSTEM);
   private final List<String> told = new CopyOnWriteArrayList<>();
 
   private Callbacks callbacks = start(new Recording());
@@ -57,7 +58,8 @@ class CallbacksTest {
   }
 
   private Callbacks start(NodeListener listener) {
-    Callbacks begun = new Callbacks("n1", listener, leader::get, reserve, failure::get);
+    Callbacks begun =
+        new Callbacks("n1", listener, leader::get, reserve, failure::get, Scheduler.SYSTEM);
     begun.start();
     return begun;
   }

@@ -40,6 +40,7 @@ import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -98,7 +99,9 @@ class LegacyCallsTest {
   private static CompletableFuture<ByteString> send(ByteString message) {
     try {
       return LegacyServer.answer(
-          message, asked -> links.inGroup(asked.group(), Map::of).ask(address, asked.request()));
+          message,
+          asked -> links.inGroup(asked.group(), Map::of).ask(address, asked.request()),
+          Scheduler.SYSTEM);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -175,9 +178,9 @@ class LegacyCallsTest {
     ByteString get = PeerGrammar.call(kind(2).bytes(bytes("y")).message());
     ByteString scan = PeerGrammar.call(kind(4).flag(false).bytes(null).bytes(null).message());
 
-    CompletableFuture<ByteString> early = LegacyServer.answer(scan, replica, clock);
+    CompletableFuture<ByteString> early = LegacyServer.answer(scan, replica, clock.scheduler());
     clock.advance(Duration.ofSeconds(5));
-    CompletableFuture<ByteString> late = LegacyServer.answer(get, replica, clock);
+    CompletableFuture<ByteString> late = LegacyServer.answer(get, replica, clock.scheduler());
     assertThat(early).isNotDone();
     clock.advance(Duration.ofSeconds(5));
     assertThat(early).isCompletedWithValue(PeerGrammar.encode(notYet));

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,7 +22,8 @@ final class AddressLookupTest {
     known.put("n4", Optional.empty());
     Map<String, String> found = new ConcurrentHashMap<>();
     try (AddressLookup lookup =
-        new AddressLookup("n1", known::get, () -> Set.of("n2", "n3", "n4", "n5"), found::put)) {
+        new AddressLookup(
+            "n1", known::get, () -> Set.of("n2", "n3", "n4", "n5"), found::put, Scheduler.SYSTEM)) {
       lookup.start();
       await().untilAsserted(() -> assertThat(found).containsOnly(Map.entry("n2", "host:2")));
       known.put("n3", Optional.of("host:3"));

@@ -8,6 +8,7 @@ import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.raft.internal.clock.GroupClock;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -37,7 +38,7 @@ class HandshakeTest {
         () -> 1,
         () -> OLD_MEMBERS,
         moved::put,
-        new GroupClock("n1", System::currentTimeMillis, new SkippedTime()));
+        new GroupClock("n1", System::currentTimeMillis, System::nanoTime, new SkippedTime()));
   }
 
   private static PeerRequest.Greeting greeting(String from, String... members) {
@@ -152,7 +153,7 @@ class HandshakeTest {
     }
 
     @Override
-    public void forget() {
+    public void forget(Scheduler scheduler) {
       throw new AssertionError("nobody asks for this");
     }
 

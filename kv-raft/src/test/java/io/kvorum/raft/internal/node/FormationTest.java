@@ -11,6 +11,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.BuiltSettings;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.ReservedPort;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -177,9 +178,9 @@ class FormationTest {
     AtomicInteger tries = new AtomicInteger();
     MemberNames.Lookup<InetAddress[]> late =
         () -> lookUp(tries.incrementAndGet() < 4 ? "late.test" : "localhost");
-    assertThatThrownBy(() -> MemberNames.await("late.test", Duration.ZERO, late))
+    assertThatThrownBy(() -> MemberNames.await("late.test", Duration.ZERO, late, Scheduler.SYSTEM))
         .hasMessage("late.test is not known");
-    assertThat(MemberNames.await("late.test", PATIENCE, late)).isNotEmpty();
+    assertThat(MemberNames.await("late.test", PATIENCE, late, Scheduler.SYSTEM)).isNotEmpty();
   }
 
   @Test

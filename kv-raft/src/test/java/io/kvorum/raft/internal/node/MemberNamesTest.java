@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -69,6 +70,7 @@ class MemberNamesTest {
             throw new UnknownHostException(host);
           }
           return new InetAddress[] {InetAddress.getByAddress(address)};
-        });
+        },
+        Scheduler.SYSTEM);
   }
 }

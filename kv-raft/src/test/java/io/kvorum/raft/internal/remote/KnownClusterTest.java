@@ -19,7 +19,7 @@ final class KnownClusterTest {
   private static final Instant THERE = Instant.parse("2040-01-01T00:00:00Z");
 
   private final ManualClock clock = new ManualClock();
-  private final KnownCluster known = new KnownCluster("orders", 32 << 20, clock);
+  private final KnownCluster known = new KnownCluster("orders", 32 << 20, clock.scheduler());
 
   private void tell(String name, Object fact) {
     known.accept(Map.of("cluster", "orders", name, fact.toString()), clock.nanos());

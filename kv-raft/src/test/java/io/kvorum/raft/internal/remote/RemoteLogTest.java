@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +42,7 @@ final class RemoteLogTest {
 
   @Test
   void aHoldThatRestsStaysWhereItIsUntilItIsClosed() {
-    RemoteLog log = new RemoteLog("n1", () -> replica, () -> false);
+    RemoteLog log = new RemoteLog("n1", () -> replica, () -> false, Scheduler.SYSTEM);
 
     try (LogSource.Hold hold = Objects.requireNonNull(log.hold())) {
       hold.reached(42);

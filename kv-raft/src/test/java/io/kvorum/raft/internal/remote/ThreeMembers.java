@@ -43,7 +43,7 @@ final class ThreeMembers {
             scheduler.ticker()),
         links,
         scheduler,
-        new Serving("n4", new Activity()),
+        new Serving("n4", new Activity(Scheduler.SYSTEM)),
         Optional::empty);
   }
 

@@ -11,6 +11,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.health.Observation;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.util.List;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Large values rest while others are served, and must not take themselves for others. */
 class ReplicaEventsTest {
 
-  private final Activity activity = new Activity();
+  private final Activity activity = new Activity(Scheduler.SYSTEM);
   private final ReplicaEvents events =
       new ReplicaEvents(
           InMemoryMvccStore.create(StoreOptions.defaults()),
@@ -27,7 +28,7 @@ class ReplicaEventsTest {
           new Serving("n1", activity),
           () -> {},
           () -> {},
-          new Observation(),
+          new Observation(Scheduler.SYSTEM),
           "join");
 
   @Test

@@ -38,7 +38,7 @@ final class SubmitterTest {
       new Submitter(
           new Following(),
           scheduler,
-          new ReserveGate(new DiskReserve("n1", 2, () -> 1), keys -> 0),
+          new ReserveGate(new DiskReserve("n1", 2, () -> 1, Scheduler.SYSTEM), keys -> 0),
           10,
           1_000,
           1_000,

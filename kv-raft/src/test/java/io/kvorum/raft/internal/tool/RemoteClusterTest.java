@@ -31,6 +31,7 @@ import io.kvorum.raft.internal.remote.CallEffect;
 import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -159,7 +160,7 @@ class RemoteClusterTest {
   }
 
   private static RemoteCluster connect(String address) {
-    return new RemoteCluster(List.of(address), Dialling.PLAIN, PATIENCE, false);
+    return new RemoteCluster(List.of(address), Dialling.PLAIN, PATIENCE, false, Scheduler.SYSTEM);
   }
 
   private static CompletableFuture<?> change(String address, PeerLinks links) {

@@ -18,6 +18,7 @@ import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.rpc.RpcServer;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -67,7 +68,11 @@ final class RoundTripsTest {
         Server relay = relay(address, links);
         try (RemoteCluster cluster =
             new RemoteCluster(
-                List.of("127.0.0.1:" + relay.getPort()), Dialling.PLAIN, PATIENCE, false)) {
+                List.of("127.0.0.1:" + relay.getPort()),
+                Dialling.PLAIN,
+                PATIENCE,
+                false,
+                Scheduler.SYSTEM)) {
           ReplicatedKv kv = cluster.kv(null);
           assertThat(kv.get(key(1))).isEqualTo(key(1));
           assertThat(kv.getAsync(key(2), ReadOptions.lease()).join()).isEqualTo(key(2));

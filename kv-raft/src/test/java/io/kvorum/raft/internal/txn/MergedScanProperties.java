@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.util.List;
@@ -32,7 +33,8 @@ class MergedScanProperties {
         store.putAt(key(key), bytes("stored"), 5, 0);
         expected.put(key, bytes("stored"));
       }
-      OpenTransaction open = new OpenTransaction(store, new ArgumentChecks(100), 10);
+      OpenTransaction open =
+          new OpenTransaction(store, new ArgumentChecks(100), 10, Scheduler.SYSTEM);
       for (int write : written) {
         int key = write / 3;
         expected.remove(key);

@@ -13,6 +13,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.interpret.InterpreterLimits;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.time.Duration;
@@ -34,7 +35,7 @@ class OpenTransactionTest {
       store.putAt(bytes(key), bytes("old " + key), 5, 0);
     }
     store.putAt(bytes("b"), bytes("too new"), 20, 0);
-    transaction = new OpenTransaction(store, new ArgumentChecks(100), 10);
+    transaction = new OpenTransaction(store, new ArgumentChecks(100), 10, Scheduler.SYSTEM);
   }
 
   @AfterEach
@@ -128,7 +129,8 @@ class OpenTransactionTest {
 
   @Test
   void bytesCountWhatIsKeptOnce() {
-    OpenTransaction large = new OpenTransaction(store, new ArgumentChecks(40 << 20), 10);
+    OpenTransaction large =
+        new OpenTransaction(store, new ArgumentChecks(40 << 20), 10, Scheduler.SYSTEM);
     large.put(bytes("k"), new byte[20 << 20]);
     large.put(bytes("k"), new byte[20 << 20]);
     assertThatThrownBy(() -> large.put(bytes("l"), new byte[20 << 20]))

@@ -8,6 +8,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -61,7 +62,8 @@ final class SubscriptionTest {
             new ProgressTimer(every, afterTs, nanos::get),
             store.waiters::awaitTimestamp,
             turns::add,
-            one -> ended.incrementAndGet());
+            one -> ended.incrementAndGet(),
+            Scheduler.SYSTEM);
     subscription.start();
     return subscription;
   }

@@ -9,6 +9,7 @@ import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -92,7 +93,8 @@ class WatchProperties {
             start.progress(),
             store.waiters::awaitTimestamp,
             turns::add,
-            ended -> {})
+            ended -> {},
+            Scheduler.SYSTEM)
         .start();
   }
 
