@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.rpc.RpcServer;
+import io.kvorum.raft.internal.service.Callers;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.store.rocks.db.BlockCache;
@@ -55,7 +56,7 @@ public interface Environment {
   }
 
   /** Where the messages go that reach a port. */
-  record Inbox(Gates gates, GroupCalls calls, RpcServer.Handler requests) {}
+  record Inbox(Gates gates, GroupCalls calls, Callers callers) {}
 
   /** A port without Raft. */
   interface Listening {

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.node;
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.service.Caller;
 import java.util.concurrent.CompletableFuture;
 
 /** A group as the port knows it. */
@@ -13,8 +13,8 @@ public interface HostedGroup {
   /** The state machine that Raft applies the log to. */
   KvStateMachine stateMachine();
 
-  /** See {@link io.kvorum.raft.internal.rpc.RpcServer.Handler}. */
-  CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender);
+  /** See {@link io.kvorum.raft.internal.service.Callers.Handler}. */
+  CompletableFuture<PeerAnswer> answer(PeerRequest request, Caller caller);
 
   /** Stops the replica, because its disk has failed. */
   void fail(Throwable cause);

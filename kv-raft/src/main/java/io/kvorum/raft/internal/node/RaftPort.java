@@ -17,7 +17,8 @@ import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.service.Caller;
+import io.kvorum.raft.internal.service.Callers;
 import java.io.IOException;
 import java.util.Map;
 import java.util.UUID;
@@ -58,7 +59,7 @@ public final class RaftPort {
                 new Environment.Inbox(
                     gates,
                     calls,
-                    (request, sender) -> answer(request, sender, identity.history())));
+                    new Callers((request, caller) -> answer(request, caller, identity.history()))));
     AutoCloseable unusedToo = opened.add(raft::close);
     this.first =
         seat(
@@ -131,18 +132,18 @@ public final class RaftPort {
   }
 
   private CompletableFuture<PeerAnswer> answer(
-      Addressed addressed, PeerIdentity sender, @Nullable UUID history) {
+      Addressed addressed, Caller caller, @Nullable UUID history) {
     if (history != null && addressed.history() != null && !history.equals(addressed.history())) {
-      calls.refused(addressed, sender);
+      calls.refused(addressed, caller.identity());
       return CompletableFuture.completedFuture(new PeerAnswer.OtherHistory());
     } else if (addressed.request() instanceof PeerRequest.Heartbeats beats) {
-      return raft.answer(beats, sender);
+      return raft.answer(beats, caller.identity());
     }
     HostedGroup group = groups.get(addressed.group() == null ? firstId : addressed.group());
     return group == null
         ? CompletableFuture.completedFuture(
             new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this node does not host the group"))
-        : group.answer(addressed.request(), sender);
+        : group.answer(addressed.request(), caller);
   }
 
   /** Hears the groups that count this node as a member. */

@@ -102,7 +102,7 @@ final class RatisServer implements Environment.Raft {
     Parameters parameters = new Parameters();
     Appenders.guard(parameters, inbox.gates(), dialling);
     Appenders.tell(parameters, followers);
-    RpcServer endpoint = RpcServer.of(inbox.requests());
+    RpcServer endpoint = new RpcServer(inbox.callers()::accept);
     // The last interceptor is asked first.
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,

@@ -13,8 +13,8 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.service.Caller;
 import io.kvorum.raft.internal.service.Dispatcher;
-import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -159,12 +159,12 @@ final class ReplicaEvents implements ReplicaListener {
   }
 
   /** Answers another replica; see {@link Dispatcher#answer}. */
-  CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender) {
+  CompletableFuture<PeerAnswer> answer(PeerRequest request, Caller caller) {
     Dispatcher connected = service;
     if (connected == null) {
       return CompletableFuture.completedFuture(
           new PeerAnswer.Refused(Refusal.NOT_LEADER, "this replica is starting"));
     }
-    return connected.answer(request, sender);
+    return connected.answer(request, caller);
   }
 }

@@ -17,7 +17,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
-import io.kvorum.raft.internal.tls.PeerIdentity;
+import io.kvorum.raft.internal.service.Caller;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -105,8 +105,8 @@ public record ReplicaState(
   }
 
   @Override
-  public CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender) {
-    return events.answer(request, sender);
+  public CompletableFuture<PeerAnswer> answer(PeerRequest request, Caller caller) {
+    return events.answer(request, caller);
   }
 
   @Override

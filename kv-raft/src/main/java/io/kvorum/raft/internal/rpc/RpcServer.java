@@ -14,7 +14,8 @@ import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -38,11 +39,21 @@ public final class RpcServer {
   /* For each peer: one message is in transit while another is written. */
   private static final int BULK_MESSAGES = 2;
 
-  private final BiFunction<ByteString, PeerIdentity, CompletableFuture<ByteString>> answers;
+  /** A stream takes no further request while this many answers are unsent. */
+  private static final int UNSENT_ANSWERS = 1_024;
 
-  /** Answers messages as they are, with futures that never fail. */
-  RpcServer(BiFunction<ByteString, PeerIdentity, CompletableFuture<ByteString>> answers) {
-    this.answers = answers;
+  /** A connection is pinged after this silence, and ends after as much again. */
+  private static final long SILENCE_SECONDS = 30;
+
+  private final Function<PeerIdentity, ? extends Connection> accept;
+
+  /**
+   * Decodes each request once, and answers in its version of the protocol.
+   *
+   * @param accept is called for each stream; the streams of a peer end together
+   */
+  public RpcServer(Function<PeerIdentity, ? extends Connection> accept) {
+    this.accept = accept;
   }
 
   /** Answers requests. Any thread, several at once; it must not block. */
@@ -52,19 +63,18 @@ public final class RpcServer {
     CompletableFuture<PeerAnswer> answer(Addressed request, PeerIdentity sender);
   }
 
-  /** Decodes each request once, and answers in its version of the protocol. */
+  /** For a handler that keeps nothing for a connection. */
   public static RpcServer of(Handler handler) {
-    return new RpcServer((message, sender) -> answer(message, sender, handler));
+    return new RpcServer(sender -> (Connection) request -> handler.answer(request, sender));
   }
 
-  private static CompletableFuture<ByteString> answer(
-      ByteString message, PeerIdentity sender, Handler handler) {
+  /** Answers an encoded request, for any transport. The future never fails. */
+  public static CompletableFuture<ByteString> answer(ByteString message, Connection connection) {
     boolean isCurrent = Wire.isCurrent(message);
     try {
       return isCurrent
-          ? handle(Wire.decodeRequest(message), sender, handler).thenApply(Wire::encode)
-          : LegacyServer.answer(
-              message, request -> handle(request, sender, handler), Scheduler.SYSTEM);
+          ? handle(Wire.decodeRequest(message), connection).thenApply(Wire::encode)
+          : LegacyServer.answer(message, request -> handle(request, connection), Scheduler.SYSTEM);
     } catch (IOException | InvalidArgumentException e) {
       String why = DiskError.reason(e);
       return CompletableFuture.completedFuture(
@@ -74,10 +84,9 @@ public final class RpcServer {
     }
   }
 
-  private static CompletableFuture<PeerAnswer> handle(
-      Addressed request, PeerIdentity sender, Handler handler) {
+  private static CompletableFuture<PeerAnswer> handle(Addressed request, Connection connection) {
     try {
-      return handler.answer(request, sender).exceptionally(PeerAnswer.Refused::of);
+      return connection.answer(request).exceptionally(PeerAnswer.Refused::of);
     } catch (RuntimeException e) {
       return CompletableFuture.completedFuture(PeerAnswer.Refused.of(e));
     }
@@ -86,6 +95,8 @@ public final class RpcServer {
   /** Adds the service to a server; returns the builder. */
   public NettyServerBuilder addTo(NettyServerBuilder builder) {
     return builder
+        .keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(SILENCE_SECONDS, TimeUnit.SECONDS)
         .callExecutor(new QuickOnes())
         .addService(
             ServerServiceDefinition.builder(PeerProtocol.SERVICE)
@@ -112,46 +123,92 @@ public final class RpcServer {
     PeerIdentity sender = PeerIdentity.of(call.getAttributes());
     boolean isBulk = call.getMethodDescriptor().equals(PeerProtocol.BULK);
     ServerCalls.BidiStreamingMethod<Envelope, Envelope> stream =
-        out -> opened((ServerCallStreamObserver<Envelope>) out, sender, isBulk);
+        out ->
+            new Stream((ServerCallStreamObserver<Envelope>) out, accept.apply(sender), isBulk)
+                .open();
     return ServerCalls.asyncBidiStreamingCall(stream).startCall(call, headers);
   }
 
-  private StreamObserver<Envelope> opened(
-      ServerCallStreamObserver<Envelope> out, PeerIdentity sender, boolean isBulk) {
-    // Once this handler is set, a message to a stream that is gone is dropped without an exception.
-    out.setOnCancelHandler(() -> {});
-    if (isBulk) {
-      out.disableAutoRequest(); // the next message is taken when one is answered
-      out.request(BULK_MESSAGES);
+  /** Adapts one stream to its connection. */
+  private static final class Stream implements StreamObserver<Envelope> {
+
+    private final ServerCallStreamObserver<Envelope> out;
+    private final Connection connection;
+    private final boolean isBulk;
+
+    // guarded by this; gRPC tells only whether nearly all is sent, so these count since then
+    private long unsentBytes;
+    private int unsentAnswers;
+    private int withheld; // requests that are taken once the answers are sent
+
+    Stream(ServerCallStreamObserver<Envelope> out, Connection connection, boolean isBulk) {
+      this.out = out;
+      this.connection = connection;
+      this.isBulk = isBulk;
     }
-    return new StreamObserver<>() {
-      @Override
-      public void onNext(Envelope request) {
-        CompletableFuture<Void> unused =
-            answers
-                .apply(request.message(), sender)
-                .thenAccept(
-                    answer -> {
-                      synchronized (out) {
-                        out.onNext(new Envelope(request.number(), answer));
-                        if (isBulk) {
-                          out.request(1);
-                        }
-                      }
-                    });
-      }
 
-      @Override
-      public void onError(Throwable error) {
-        // The asker is gone, and no caller waits for the pending answers.
-      }
+    Stream open() {
+      // With this handler, a message to a stream that is gone is dropped without an exception.
+      out.setOnCancelHandler(connection::end);
+      out.setOnReadyHandler(this::resumeIfSent);
+      out.disableAutoRequest();
+      out.request(isBulk ? BULK_MESSAGES : 1);
+      return this;
+    }
 
-      @Override
-      public void onCompleted() {
-        synchronized (out) {
-          out.onCompleted();
+    @Override
+    public void onNext(Envelope request) {
+      CompletableFuture<Void> unused =
+          answer(request.message(), connection)
+              .thenAccept(answer -> send(new Envelope(request.number(), answer)));
+      if (!isBulk) {
+        takeNext(UNSENT_ANSWERS);
+      }
+    }
+
+    private synchronized void send(Envelope answer) {
+      out.onNext(answer);
+      if (!out.isReady()) {
+        unsentAnswers++;
+        unsentBytes += answer.message().size();
+        connection.unsent(unsentBytes);
+      }
+      if (isBulk) {
+        takeNext(BULK_MESSAGES);
+      }
+    }
+
+    private synchronized void takeNext(int mostUnsent) {
+      if (unsentAnswers < mostUnsent) {
+        out.request(1);
+      } else {
+        withheld++;
+      }
+    }
+
+    private synchronized void resumeIfSent() {
+      if (unsentAnswers > 0 && out.isReady()) {
+        unsentAnswers = 0;
+        unsentBytes = 0;
+        if (withheld > 0) {
+          out.request(withheld);
+          withheld = 0;
         }
+        connection.unsent(0);
       }
-    };
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      connection.end();
+    }
+
+    @Override
+    public void onCompleted() {
+      connection.end();
+      synchronized (this) {
+        out.onCompleted();
+      }
+    }
   }
 }

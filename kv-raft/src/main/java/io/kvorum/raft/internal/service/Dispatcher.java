@@ -27,11 +27,15 @@ public final class Dispatcher {
 
   private static final long LONGEST_TIMEOUT_MILLIS = 3_600_000;
 
+  private interface Handler {
+    CompletableFuture<PeerAnswer> answer(PeerRequest request, Caller caller, PeerIdentity granted);
+  }
+
   private final Authorization authorization;
-  private final Map<Class<?>, BiFunction<PeerRequest, PeerIdentity, CompletableFuture<PeerAnswer>>>
-      handlers = new ConcurrentHashMap<>();
-  private final Map<CallProto.KindCase, Function<CallProto, CompletableFuture<ResultProto>>> calls =
-      new ConcurrentHashMap<>();
+  private final Map<Class<?>, Handler> handlers = new ConcurrentHashMap<>();
+  private final Map<
+          CallProto.KindCase, BiFunction<CallProto, Caller, CompletableFuture<ResultProto>>>
+      calls = new ConcurrentHashMap<>();
 
   private volatile UnaryOperator<ResultProto> marks = result -> result;
 
@@ -43,13 +47,19 @@ public final class Dispatcher {
    */
   public Dispatcher(Identities members, Identities nodes) {
     this.authorization = new Authorization(members, nodes);
-    on(PeerRequest.Call.class, call -> answer(call.call()));
+    onOwned(PeerRequest.Call.class, (call, caller) -> answer(call.call(), caller));
   }
 
   /** Sets the handler of a request. It must not block. */
   public <R extends PeerRequest> void on(
       Class<R> kind, Function<R, CompletableFuture<PeerAnswer>> handler) {
-    handlers.put(kind, (request, sender) -> handler.apply(kind.cast(request)));
+    onOwned(kind, (request, caller) -> handler.apply(request));
+  }
+
+  /** Sets the handler of a request that may keep something for its caller. It must not block. */
+  public <R extends PeerRequest> void onOwned(
+      Class<R> kind, BiFunction<R, Caller, CompletableFuture<PeerAnswer>> handler) {
+    handlers.put(kind, (request, caller, granted) -> handler.apply(kind.cast(request), caller));
   }
 
   /** Sets the handler of a request that is answered from memory. */
@@ -57,13 +67,20 @@ public final class Dispatcher {
       Class<R> kind, BiFunction<R, PeerIdentity, PeerAnswer> handler) {
     handlers.put(
         kind,
-        (request, sender) ->
-            CompletableFuture.completedFuture(handler.apply(kind.cast(request), sender)));
+        (request, caller, granted) ->
+            CompletableFuture.completedFuture(handler.apply(kind.cast(request), granted)));
   }
 
   /** Sets the handler of a call. It must not block. */
   public void onCall(
       CallProto.KindCase kind, Function<CallProto, CompletableFuture<ResultProto>> handler) {
+    onCall(kind, (call, caller) -> handler.apply(call));
+  }
+
+  /** Sets the handler of a call that uses its caller's budget or resources. It must not block. */
+  void onCall(
+      CallProto.KindCase kind,
+      BiFunction<CallProto, Caller, CompletableFuture<ResultProto>> handler) {
     calls.put(kind, handler);
   }
 
@@ -78,8 +95,9 @@ public final class Dispatcher {
     marks = mark;
   }
 
-  /** See {@link io.kvorum.raft.internal.rpc.RpcServer.Handler}. */
-  public CompletableFuture<PeerAnswer> answer(PeerRequest request, PeerIdentity sender) {
+  /** See {@link Callers.Handler}. */
+  public CompletableFuture<PeerAnswer> answer(PeerRequest request, Caller caller) {
+    PeerIdentity sender = caller.identity();
     PeerIdentity granted = authorization.granted(request, sender);
     Optional<String> denial = authorization.denial(request, granted);
     if (denial.isPresent()) {
@@ -94,16 +112,18 @@ public final class Dispatcher {
     if (handler == null) {
       throw new InvalidArgumentException("no group answers " + request.getClass().getSimpleName());
     }
-    return handler.apply(request, granted);
+    return handler.answer(request, caller, granted);
   }
 
-  private CompletableFuture<PeerAnswer> answer(CallProto call) {
+  private CompletableFuture<PeerAnswer> answer(CallProto call, Caller caller) {
     var handler = calls.get(call.getKindCase());
     if (handler == null) {
       throw new InvalidArgumentException(
           "this group answers no call of the kind " + call.getKindCase());
     }
-    return handler.apply(call).thenApply(result -> new PeerAnswer.Result(marks.apply(result)));
+    return handler
+        .apply(call, caller)
+        .thenApply(result -> new PeerAnswer.Result(marks.apply(result)));
   }
 
   /** The deadline of a request whose sender waits for the given time. */

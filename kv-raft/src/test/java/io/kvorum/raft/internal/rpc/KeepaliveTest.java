@@ -25,7 +25,7 @@ class KeepaliveTest {
   private final List<ManagedChannel> channels = new CopyOnWriteArrayList<>();
   private final ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final Server peer =
-      new RpcServer((request, sender) -> new CompletableFuture<>())
+      RpcServer.of((request, sender) -> new CompletableFuture<>())
           .addTo(
               NettyServerBuilder.forAddress(
                   new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)))
