@@ -33,7 +33,7 @@ record PeerHandlers(
     Membership membership = replica.membership();
     dispatcher.on(PeerRequest.Submit.class, this::submit);
     dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
-    dispatcher.on(PeerRequest.Turn.class, submitter.turns()::answer);
+    dispatcher.onOwned(PeerRequest.Turn.class, submitter.turns()::answer);
     dispatcher.on(PeerRequest.Pause.class, replica::keepBack);
     dispatcher.on(PeerRequest.Resume.class, replica::keepBack);
     dispatcher.on(PeerRequest.CloseTimestamp.class, replica::keepBack);

@@ -4,9 +4,12 @@ package io.kvorum.raft.internal.submit;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.PeerRequest.Turn.Step;
+import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,8 +45,15 @@ final class TurnGrants {
    * A request for a turn.
    *
    * @param since when its oldest call began, by the ticker of this node
+   * @param arrived when the request came
+   * @param ended completes when the request has left the queue
    */
-  private record Asked(long number, long since, CompletableFuture<PeerAnswer> grant) {}
+  private record Asked(
+      long number,
+      long since,
+      long arrived,
+      CompletableFuture<PeerAnswer> grant,
+      CompletableFuture<Boolean> ended) {}
 
   /** The requests for one key by their numbers. */
   private static final class Requests {
@@ -100,14 +110,16 @@ final class TurnGrants {
   }
 
   private CompletableFuture<PeerAnswer> ask(String node, PeerRequest.Turn request) {
-    return node.equals(route.self()) ? answer(request) : route.ask(node, request);
+    return node.equals(route.self()) ? answer(request, Owner.PROCESS) : route.ask(node, request);
   }
 
-  CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request) {
+  CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request, Owner asker) {
     ByteString key = request.key();
     switch (request.step()) {
       case TAKE -> {
-        return enqueue(key, request.number(), scheduler.ticker().nanos() - request.ageNanos());
+        Asked asked = enqueue(key, request.number(), request.ageNanos());
+        endWith(asker, key, asked);
+        return asked.grant();
       }
       case END -> end(key, request.number());
       case LOST -> {
@@ -125,34 +137,42 @@ final class TurnGrants {
     scheduler.later(CONTENDED_NANOS, () -> contended.remove(key, announcement));
   }
 
-  private synchronized CompletableFuture<PeerAnswer> enqueue(
-      ByteString key, long number, long since) {
+  private void endWith(Owner asker, ByteString key, Asked asked) {
+    Runnable disown = asker.own(() -> end(key, asked.number()));
+    CompletableFuture<Void> unused = asked.ended().thenRun(disown);
+  }
+
+  private synchronized Asked enqueue(ByteString key, long number, long ageNanos) {
+    long now = scheduler.nanos();
     Requests all = requests.computeIfAbsent(key, k -> new Requests());
     boolean isFirst = all.open.isEmpty();
-    CompletableFuture<PeerAnswer> grant =
-        all.open
-            .computeIfAbsent(number, n -> new Asked(n, since, new CompletableFuture<>()))
-            .grant();
+    Asked asked =
+        all.open.computeIfAbsent(
+            number,
+            n ->
+                new Asked(
+                    n, now - ageNanos, now, new CompletableFuture<>(), new CompletableFuture<>()));
     if (isFirst) {
       all.granted = number;
       all.lapse = scheduler.after(Turns.LONGEST_NANOS, () -> end(key, number));
-      grant.complete(new PeerAnswer.Done()); // it has no dependents yet
+      grant(asked); // it has no dependents yet
     }
-    return grant;
+    return asked;
   }
 
   private void end(ByteString key, long number) {
-    CompletableFuture<PeerAnswer> ended;
-    CompletableFuture<PeerAnswer> next = null;
+    List<Asked> ended = new ArrayList<>();
+    Asked next = null;
     synchronized (this) {
       Requests all = requests.get(key);
       if (all == null || !all.open.containsKey(number)) {
         return;
       }
       boolean hadTurn = all.granted == number;
-      ended = all.open.remove(number).grant();
+      ended.add(all.open.remove(number));
       if (hadTurn) {
         Turns.cancel(all.lapse);
+        ended.addAll(removeAbandoned(all));
       }
       if (all.open.isEmpty()) {
         requests.remove(key);
@@ -161,16 +181,28 @@ final class TurnGrants {
             Collections.min(all.open.values(), (a, b) -> Long.signum(a.since() - b.since()));
         all.granted = oldest.number();
         all.lapse = scheduler.after(Turns.LONGEST_NANOS, () -> end(key, oldest.number()));
-        next = oldest.grant();
+        next = oldest;
       }
     }
-    grant(ended); // its node has stopped waiting, but every request is answered
-    grant(next);
+    for (Asked asked : ended) {
+      grant(asked); // its node has stopped waiting, but every request is answered
+      asked.ended().complete(true);
+    }
+    if (next != null) {
+      grant(next);
+    }
   }
 
-  private static void grant(@Nullable CompletableFuture<PeerAnswer> request) {
-    if (request != null) {
-      request.complete(new PeerAnswer.Done());
-    }
+  /* A host that is paused or lost ends no connection, but it waits no longer than its patience. */
+  private List<Asked> removeAbandoned(Requests all) {
+    long now = scheduler.nanos();
+    List<Asked> abandoned =
+        all.open.values().stream().takeWhile(one -> now - one.arrived() >= PATIENCE_NANOS).toList();
+    abandoned.forEach(one -> all.open.remove(one.number()));
+    return abandoned;
+  }
+
+  private static void grant(Asked asked) {
+    asked.grant().complete(new PeerAnswer.Done());
   }
 }

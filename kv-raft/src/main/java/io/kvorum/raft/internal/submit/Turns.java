@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.submit;
 import io.kvorum.api.Mutation;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -91,9 +92,9 @@ public final class Turns {
     grants.lostInTurn(ByteString.copyFrom(key));
   }
 
-  /** Answers another node. */
-  public CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request) {
-    return grants.answer(request);
+  /** Answers another node or a client, whose requests for turns end with it. */
+  public CompletableFuture<PeerAnswer> answer(PeerRequest.Turn request, Owner asker) {
+    return grants.answer(request, asker);
   }
 
   /**

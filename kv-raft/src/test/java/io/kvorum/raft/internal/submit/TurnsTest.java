@@ -6,13 +6,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Reply;
+import io.kvorum.raft.internal.protocol.Addressed;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Owner;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.service.Caller;
+import io.kvorum.raft.internal.service.Callers;
+import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -133,6 +140,40 @@ final class TurnsTest {
     assertThat(leader.isQuiet()).isTrue();
   }
 
+  /* Twenty clients whose calls are older than any other ask for the key. */
+  private static List<Caller> clientsThatWait(Turns leader) {
+    Callers callers =
+        new Callers((asked, caller) -> leader.answer((PeerRequest.Turn) asked.request(), caller));
+    List<Caller> clients = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      Caller client = callers.accept(PeerIdentity.TRUSTED);
+      var take =
+          new PeerRequest.Turn(PeerRequest.Turn.Step.TAKE, i, ByteString.copyFrom(KEY), PATIENT);
+      assertThat(client.answer(new Addressed(null, null, take)).isDone()).isEqualTo(i == 0);
+      clients.add(client);
+    }
+    return clients;
+  }
+
+  @Test
+  void theRequestsOfAClientEndWithItsConnection() {
+    Turns leader = node("n1");
+    List<Caller> clients = clientsThatWait(leader);
+    Turns.Place stays = join(leader, 0);
+    clients.subList(0, 19).forEach(Caller::end);
+    assertThat(stays.reached()).isNotDone();
+    clients.get(19).end();
+    assertThat(stays.reached()).isDone();
+  }
+
+  @Test
+  void silentClientsHoldAKeyUpForTheirPatienceOnly() {
+    Turns leader = node("n1", running);
+    assertThat(clientsThatWait(leader)).isNotEmpty();
+    clock.advance(Duration.ofNanos(3 * Turns.LONGEST_NANOS));
+    assertThat(leader.isQuiet()).isTrue();
+  }
+
   @Test
   void aCallerThatNeverLeavesIsPassed() {
     Turns leader = node("n1", running);
@@ -191,7 +232,7 @@ final class TurnsTest {
       Turns other = nodes.get(peer);
       return other == null
           ? CompletableFuture.completedFuture(new PeerAnswer.Refused(Refusal.INVALID, "unknown"))
-          : other.answer((PeerRequest.Turn) request);
+          : other.answer((PeerRequest.Turn) request, Owner.PROCESS);
     }
 
     @Override
