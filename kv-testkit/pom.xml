@@ -15,6 +15,7 @@
   <description>Local clusters, power loss and seeds, for our tests and for the tests of our users.</description>
 
   <properties>
+    <kv.classpath.skip>true</kv.classpath.skip>
     <kvorum.skipLocales>false</kvorum.skipLocales>
   </properties>
 
@@ -31,6 +32,7 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>de.hhu.stups</groupId><artifactId>tlatools</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -61,6 +63,16 @@
                 <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>${slf4j.version}</version><destFileName>slf4j-simple.jar</destFileName></artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- For .ci/simulate, which runs the test classes without Maven. -->
+            <id>test-classpath</id>
+            <phase>process-test-classes</phase>
+            <goals><goal>build-classpath</goal></goals>
+            <configuration>
+              <skip>${kv.classpath.skip}</skip>
+              <outputFile>${project.build.directory}/test-dependencies</outputFile>
             </configuration>
           </execution>
         </executions>
