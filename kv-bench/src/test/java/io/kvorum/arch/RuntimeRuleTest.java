@@ -9,11 +9,15 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +25,10 @@ import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Only the runtime starts threads, sleeps or reads the time. The exceptions are named here. */
+/**
+ * Only the runtime starts threads, sleeps, reads the time or draws random numbers. Above the seams,
+ * kv-raft gets the runtime as an argument. The exceptions in other modules are named here.
+ */
 final class RuntimeRuleTest {
 
   private static final String RUNTIME = "io.kvorum.raft.internal.runtime";
@@ -44,7 +51,15 @@ final class RuntimeRuleTest {
         "Date\\.<init>",
         "Calendar\\.getInstance"),
     /** The type in which Ratis tells and takes the time of a follower's last answer. */
-    CLOCK_OF_RATIS("Timestamp\\.(currentTime|elapsedTime)\\w*");
+    CLOCK_OF_RATIS("Timestamp\\.(currentTime|elapsedTime)\\w*"),
+    /** A generator may be made from a seed. */
+    RANDOM(
+        "(ThreadLocalRandom|SecureRandom|RandomGeneratorFactory)\\.[\\w<>]+",
+        "RandomGenerator\\.(of|getDefault)",
+        "(Math|StrictMath)\\.random",
+        "UUID\\.randomUUID"),
+    /** The runtime's own view of this host. */
+    SYSTEM("(Ticker|Scheduler)\\.SYSTEM");
 
     private final Pattern members;
 
@@ -53,10 +68,16 @@ final class RuntimeRuleTest {
     }
   }
 
+  /** The packages below the seams, which a simulation replaces or does without. */
+  private static final Map<String, Set<Use>> BELOW_THE_SEAMS =
+      Map.of(
+          "io.kvorum.raft.internal.ratis", EnumSet.of(Use.SYSTEM, Use.RANDOM, Use.CLOCK_OF_RATIS),
+          "io.kvorum.raft.internal.rpc", EnumSet.of(Use.SYSTEM),
+          "io.kvorum.raft.internal.tls", EnumSet.of(Use.SYSTEM));
+
   private static final Set<Use> CLOCK = EnumSet.of(Use.CLOCK);
   private static final Set<Use> THREAD = EnumSet.of(Use.THREAD);
   private static final Set<Use> BOTH = EnumSet.of(Use.THREAD, Use.CLOCK);
-  private static final Set<Use> OF_RATIS = EnumSet.of(Use.CLOCK_OF_RATIS);
 
   /** docs/design/architecture.md gives the reason for this list. */
   private static final Map<String, Set<Use>> EXCEPTIONS =
@@ -84,10 +105,6 @@ final class RuntimeRuleTest {
           Map.entry("fsm.apply.Backlog", CLOCK),
           Map.entry("fsm.checkpoint.CheckpointExport", EnumSet.of(Use.CLOCK, Use.SLEEP)),
           Map.entry("fsm.checkpoint.Checkpointer", EnumSet.of(Use.THREAD, Use.CLOCK, Use.SLEEP)),
-          Map.entry("raft.internal.ratis.Appenders", OF_RATIS),
-          Map.entry("raft.internal.ratis.CatchUp", OF_RATIS),
-          Map.entry("raft.internal.ratis.Heartbeats", OF_RATIS),
-          Map.entry("raft.internal.ratis.RatisElection", OF_RATIS),
           // Gauges see only the public API of a node.
           Map.entry("metrics.NodeGauges", CLOCK),
           Map.entry("metrics.Readings", CLOCK));
@@ -110,15 +127,21 @@ final class RuntimeRuleTest {
 
   @Test
   void plantedUsesAreFound() {
-    assertThat(breaches(new ClassFileImporter().importClasses(Planted.class))).hasSize(5);
+    assertThat(breaches(new ClassFileImporter().importClasses(Planted.class))).hasSize(10);
   }
 
   private static final class Planted {
     final LongSupplier clock = System::nanoTime;
+    final Random seeded = new Random(1);
 
     @Override
     public String toString() {
       return new Thread().getName()
+          + Ticker.SYSTEM
+          + Scheduler.SYSTEM.nanos()
+          + UUID.randomUUID()
+          + new Random().nextInt(seeded.nextInt())
+          + Math.random()
           + List.of(clock).parallelStream().count()
           + CompletableFuture.supplyAsync(() -> "in the common pool")
               .thenApplyAsync(text -> "in a pool that is named", Runnable::run)
@@ -133,23 +156,41 @@ final class RuntimeRuleTest {
         .filter(
             access ->
                 Arrays.stream(Use.values())
-                    .anyMatch(use -> is(use, access) && !isExcepted(access.getOriginOwner(), use)))
+                    .anyMatch(use -> is(use, access) && !isExcepted(access, use)))
         .map(JavaAccess::getDescription)
         .toList();
   }
 
-  private static boolean isExcepted(JavaClass type, Use use) {
+  private static boolean isExcepted(JavaAccess<?> access, Use use) {
+    JavaClass type = access.getOriginOwner();
+    String where = type.getPackageName();
+    if (where.startsWith("io.kvorum.raft")) {
+      boolean isEntryPoint =
+          !where.contains(".internal") && access.getTargetOwner().isEquivalentTo(Scheduler.class);
+      return isEntryPoint || BELOW_THE_SEAMS.getOrDefault(where, Set.of()).contains(use);
+    }
+    if (use == Use.RANDOM && where.matches("io[.]kvorum[.](api|store|fsm|metrics).*")) {
+      return true; // these modules have no scheduler
+    }
     String name = type.getName().replaceAll("^io[.]kvorum[.]|[$].*", "");
     return EXCEPTIONS.getOrDefault(name, Set.of()).contains(use);
   }
 
   private static boolean is(Use use, JavaAccess<?> access) {
     JavaClass owner = access.getTargetOwner();
-    if (owner.getPackageName().startsWith("io.kvorum.")) {
+    if (owner.getPackageName().startsWith("io.kvorum.") && use != Use.SYSTEM) {
       return false;
     }
     return use.members.matcher(owner.getSimpleName() + "." + access.getName()).matches()
-        || (use == Use.THREAD && usesTheCommonPool(access));
+        || (use == Use.THREAD && usesTheCommonPool(access))
+        || (use == Use.RANDOM && lacksASeed(access));
+  }
+
+  private static boolean lacksASeed(JavaAccess<?> access) {
+    return access
+        .getTarget()
+        .getFullName()
+        .matches("java[.]util[.](\\w*Random[.]<init>[(][)]|Collections[.]shuffle[(][\\w.]*[)])");
   }
 
   /* On two cores, each such call starts a thread. */

@@ -480,7 +480,7 @@ public final class KvNode implements AutoCloseable {
     if (host.threads().isOwn() || group.isOwn()) {
       return; // it is waited for itself
     }
-    if (!Waiting.untilDone(closed, CLOSE_SECONDS)) {
+    if (!Waiting.untilDone(closed, CLOSE_SECONDS, scheduler)) {
       throw new KvException("replica " + id() + " has not closed within " + CLOSE_SECONDS + " s");
     }
     if (isFirst && closed.isCompletedExceptionally()) {

@@ -76,8 +76,7 @@ final class PlacementLoop {
     this.placement = placement;
     this.sharding = sharding;
     this.thread = host.scheduler().pool("kvorum-" + host.id() + "-placement", 1);
-    this.leaderMoves =
-        new LeaderMoves(host.settings().electionMax(), host.scheduler().ticker()::nanos);
+    this.leaderMoves = new LeaderMoves(host.settings().electionMax(), host.scheduler());
     Stream.of(Step.Kind.values()).forEach(kind -> counts.put(countedAs(kind), 0L));
     counts.put(FAILED, 0L);
   }
@@ -259,7 +258,7 @@ final class PlacementLoop {
     PlacementCatalog catalog = sharding.placement(host.scheduler().deadline(STEP));
     Survey survey = placement.survey(catalog);
     newest = survey.status();
-    long now = host.scheduler().ticker().nanos();
+    long now = host.scheduler().nanos();
     Set<String> silent = new TreeSet<>(survey.nodes().keySet());
     silent.removeIf(survey.census()::hasAnswered);
     silentSince.keySet().retainAll(silent);

@@ -2,7 +2,7 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
-import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.AccessRule;
 import io.kvorum.raft.internal.tls.Right;
 import io.kvorum.raft.internal.tls.Tls;
@@ -96,7 +96,7 @@ public final class TlsOptions {
    * has expired. A warning is logged when a fifth of its lifetime is left, 14 days at most.
    */
   public long daysUntilExpiry() {
-    return Duration.between(Ticker.SYSTEM.now(), tls.expires()).toDays();
+    return Duration.between(Scheduler.SYSTEM.now(), tls.expires()).toDays();
   }
 
   /**

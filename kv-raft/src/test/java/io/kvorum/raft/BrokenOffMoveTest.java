@@ -15,7 +15,7 @@ import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.Request.HandOver.Step;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.shard.PieceUnderWay;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -158,7 +158,13 @@ class BrokenOffMoveTest {
   }
 
   private static Outcome carryOut(Replica group, Request request) {
-    return group.writes().carryOut(request, Deadline.after(BOUND)).reply().join().outcomes().get(0);
+    return group
+        .writes()
+        .carryOut(request, Scheduler.SYSTEM.deadline(BOUND))
+        .reply()
+        .join()
+        .outcomes()
+        .get(0);
   }
 
   private static byte[] bytes(String text) {

@@ -15,7 +15,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,7 +113,7 @@ class CrowdedGroupTest {
   private CompletableFuture<Outcome> carryOut(Request request) {
     return crowded
         .writes()
-        .carryOut(request, Deadline.after(BOUND))
+        .carryOut(request, Scheduler.SYSTEM.deadline(BOUND))
         .reply()
         .thenApply(reply -> reply.outcomes().get(0));
   }

@@ -9,7 +9,7 @@ import io.kvorum.api.Mutation;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.internal.replica.LocalGroup;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.txn.DistributedTransaction;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -77,7 +77,7 @@ class FollowerTransactionTest {
         follower.write(List.of(Mutation.put(A, value), Mutation.put(B, value)));
         for (String name : List.of("b", "a")) {
           LocalGroup group = new LocalGroup(both.get(1).get(name).replica());
-          long ts = group.unconfirmedTimestamp(Deadline.after(PATIENCE)).join();
+          long ts = group.unconfirmedTimestamp(Scheduler.SYSTEM.deadline(PATIENCE)).join();
           assertThat(group.store().getAt(bytes(name), ts)).isEqualTo(value);
         }
       }

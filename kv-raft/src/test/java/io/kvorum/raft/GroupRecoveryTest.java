@@ -21,7 +21,6 @@ import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -276,7 +275,7 @@ class GroupRecoveryTest {
   private static Outcome carryOut(Replica group, Request request) {
     return group
         .writes()
-        .carryOut(request, Deadline.after(PATIENCE))
+        .carryOut(request, Scheduler.SYSTEM.deadline(PATIENCE))
         .reply()
         .join()
         .outcomes()

@@ -22,7 +22,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -212,7 +212,7 @@ class IndependentGroupsTest {
         new TransactionRequest(startTs, List.of(Mutation.put(key, key)), List.of(), List.of());
     return replica(group)
         .writes()
-        .carryOut(new Request.Prepare(id, part, 0), Deadline.after(BOUND))
+        .carryOut(new Request.Prepare(id, part, 0), Scheduler.SYSTEM.deadline(BOUND))
         .reply()
         .join()
         .outcomes()

@@ -13,7 +13,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -150,6 +150,12 @@ class LeftBehindTest {
   }
 
   private static Outcome carryOut(Replica group, Request request) {
-    return group.writes().carryOut(request, Deadline.after(BOUND)).reply().join().outcomes().get(0);
+    return group
+        .writes()
+        .carryOut(request, Scheduler.SYSTEM.deadline(BOUND))
+        .reply()
+        .join()
+        .outcomes()
+        .get(0);
   }
 }

@@ -14,7 +14,7 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.shard.PieceUnderWay;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,6 +71,12 @@ class LostCoordinatorTest {
   }
 
   private static Outcome carryOut(Replica group, Request request) {
-    return group.writes().carryOut(request, Deadline.after(BOUND)).reply().join().outcomes().get(0);
+    return group
+        .writes()
+        .carryOut(request, Scheduler.SYSTEM.deadline(BOUND))
+        .reply()
+        .join()
+        .outcomes()
+        .get(0);
   }
 }

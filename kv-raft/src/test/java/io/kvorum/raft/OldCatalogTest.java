@@ -18,7 +18,6 @@ import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.replica.LocalGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.CallThreads;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -113,7 +112,8 @@ class OldCatalogTest {
   }
 
   private static long commit(GroupClient group, Request request) {
-    Outcome outcome = group.urgently(request, Deadline.after(BOUND)).join().outcomes().get(0);
+    Outcome outcome =
+        group.urgently(request, Scheduler.SYSTEM.deadline(BOUND)).join().outcomes().get(0);
     return ((Outcome.Committed) outcome).commitTs();
   }
 
@@ -161,6 +161,12 @@ class OldCatalogTest {
   }
 
   private static Outcome carryOut(Replica group, Request request) {
-    return group.writes().carryOut(request, Deadline.after(BOUND)).reply().join().outcomes().get(0);
+    return group
+        .writes()
+        .carryOut(request, Scheduler.SYSTEM.deadline(BOUND))
+        .reply()
+        .join()
+        .outcomes()
+        .get(0);
   }
 }

@@ -21,7 +21,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,7 +115,9 @@ final class RetiredGroupTest {
           .isInstanceOf(UnavailableException.class);
       assertThat(groups.all()).containsKey("b");
       Object unused =
-          a.replica().urgently(new Request.Abort(undecided), Deadline.after(PATIENCE)).join();
+          a.replica()
+              .urgently(new Request.Abort(undecided), Scheduler.SYSTEM.deadline(PATIENCE))
+              .join();
       groups.retire("b", PATIENCE);
 
       unused = prepare(a, number); // by a node with old routes, which is then lost
@@ -133,7 +135,7 @@ final class RetiredGroupTest {
         group
             .replica()
             .writes()
-            .carryOut(new Request.Prepare(id, write, 0), Deadline.after(PATIENCE))
+            .carryOut(new Request.Prepare(id, write, 0), Scheduler.SYSTEM.deadline(PATIENCE))
             .reply()
             .join();
     assertThat(reply.outcomes().get(0)).isInstanceOf(Outcome.Prepared.class);

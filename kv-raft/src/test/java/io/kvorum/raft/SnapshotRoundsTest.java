@@ -17,7 +17,6 @@ import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.lang.reflect.Proxy;
@@ -150,7 +149,7 @@ class SnapshotRoundsTest {
     beforeQuestion =
         number -> {
           var unused = groups.kv.putAsync(A, NEW);
-          Waiting.pause(Duration.ofMillis(150).toNanos(), "on the line");
+          Scheduler.SYSTEM.pause(Duration.ofMillis(150).toNanos(), "on the line");
         };
 
     assertThat(reader.getAll(List.of(A, B))).hasSize(2);

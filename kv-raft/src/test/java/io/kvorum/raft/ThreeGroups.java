@@ -8,7 +8,7 @@ import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -62,7 +62,7 @@ final class ThreeGroups implements AutoCloseable {
 
   /** Has the log of a group carry out a request, without a session. */
   void carryOut(String group, Request request) {
-    var unused = replica(group).urgently(request, Deadline.after(BOUND)).join();
+    var unused = replica(group).urgently(request, Scheduler.SYSTEM.deadline(BOUND)).join();
   }
 
   /** Leaves a log as clocks would that were ahead, and have been set back. */

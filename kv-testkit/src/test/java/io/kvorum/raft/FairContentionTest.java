@@ -22,7 +22,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.rules.ShortTimeout;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
@@ -396,7 +396,7 @@ final class FairContentionTest {
   private Outcome carryOut(String group, Request request) {
     return replica(0, group)
         .writes()
-        .carryOut(request, Deadline.after(BOUND))
+        .carryOut(request, Scheduler.SYSTEM.deadline(BOUND))
         .reply()
         .join()
         .outcomes()

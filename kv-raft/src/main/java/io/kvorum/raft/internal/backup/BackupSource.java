@@ -187,7 +187,7 @@ public final class BackupSource implements LogSource {
   public boolean awaitCheckpoint(long index) {
     if (!hasCheckpoint(index)) {
       CompletableFuture<LogPosition> taken = stateMachine.checkpoint(CHECKPOINT_TIMEOUT);
-      if (Waiting.untilDone(taken, ANSWER_SECONDS)) {
+      if (Waiting.untilDone(taken, ANSWER_SECONDS, ticker)) {
         LogPosition unused = Waiting.until(ticker.passed(), taken, UnavailableException::new);
       }
     }

@@ -8,6 +8,7 @@ import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.internal.health.Counts;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,12 +24,14 @@ final class ConflictRetries {
 
   private final Deadline deadline;
   private final Counts counts;
+  private final Scheduler scheduler;
   private int retries;
   private @Nullable KvException conflict;
 
-  ConflictRetries(Deadline deadline, Counts counts) {
+  ConflictRetries(Deadline deadline, Counts counts, Scheduler scheduler) {
     this.deadline = deadline;
     this.counts = counts;
+    this.scheduler = scheduler;
   }
 
   /**
@@ -54,7 +57,7 @@ final class ConflictRetries {
     }
     conflict = met;
     counts.conflict();
-    long nanos = backoff.nanos(retries++);
+    long nanos = scheduler.backoffNanos(backoff, retries++);
     if (deadline.remainingNanos() <= nanos) {
       throw met;
     }

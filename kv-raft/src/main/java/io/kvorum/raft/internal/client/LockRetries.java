@@ -82,9 +82,8 @@ public final class LockRetries {
     current = null;
     if (retries == 0) {
       CompletableFuture<Commit> unused =
-          scheduler
-              .ticker()
-              .orTimeout(result, deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS);
+          scheduler.orTimeout(
+              result, deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS);
     }
     counts.conflict();
     boolean isSent = scheduler.retry(BACKOFF, retries++, deadline, this::again);

@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.health.Counts;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.UserCode;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.PendingWrite;
@@ -51,12 +52,13 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
       Function<Transaction, T> body,
       Deadline deadline,
       UserCode place,
-      Counts counts) {
+      Counts counts,
+      Scheduler scheduler) {
     this.backend = backend;
     this.body = body;
     this.deadline = deadline;
     this.place = place;
-    this.retries = new ConflictRetries(deadline, counts);
+    this.retries = new ConflictRetries(deadline, counts, scheduler);
     this.turns = new CallTurns<>(backend, deadline);
     this.committer = backend.committer();
   }

@@ -162,7 +162,7 @@ public final class Transactions {
   private <T extends @Nullable Object> TransactionCall<?, ?, T> call(
       Function<Transaction, T> body, Deadline deadline, UserCode place) {
     ArgumentChecks.notNull(body, "body");
-    return new TransactionCall<>(backend, body, deadline, place, counts);
+    return new TransactionCall<>(backend, body, deadline, place, counts, threads.scheduler());
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> end(TransactionCall.Run<?, ?, T> last) {

@@ -219,7 +219,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
     }
     scrubber.remove(this);
     files.cancelCompaction();
-    boolean unused = Waiting.untilDone(last, CLOSE_SECONDS);
+    boolean unused = Waiting.untilDone(last, CLOSE_SECONDS, scheduler);
   }
 
   private interface Work {

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Executor;
@@ -102,9 +103,9 @@ public final class Scrubber {
   }
 
   /* A node that restarts before the end of each round still comes to every file. */
-  private static <T> List<T> shuffled(Collection<T> all) {
+  private <T> List<T> shuffled(Collection<T> all) {
     List<T> list = new ArrayList<>(all);
-    Collections.shuffle(list);
+    Collections.shuffle(list, new Random(scheduler.random().nextLong()));
     return list;
   }
 }

@@ -256,7 +256,7 @@ public final class VoteGate {
         }
       }
       while (promisedNanos() > 0) { // its own vote is a part of the majority
-        scheduler.ticker().park(promisedNanos());
+        scheduler.park(promisedNanos());
         if (Thread.interrupted()) {
           throw new InterruptedException();
         }
@@ -289,6 +289,6 @@ public final class VoteGate {
   }
 
   private long now() {
-    return scheduler.ticker().nanos();
+    return scheduler.nanos();
   }
 }

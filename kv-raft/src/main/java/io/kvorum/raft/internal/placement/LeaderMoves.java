@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.placement;
 
 import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.LongSupplier;
 
 /**
  * Backs off the steps that move leadership. A group takes no writes during such a step, so a step
@@ -20,16 +20,16 @@ public final class LeaderMoves {
   private record Failure(String leader, int retries, long nextNanos) {}
 
   private final Backoff backoff;
-  private final LongSupplier nanos;
+  private final Scheduler scheduler;
   private final Map<String, Failure> failures = new HashMap<>(); // by group
 
   /**
    * @param election the longest election timeout, which also bounds one attempt
    */
-  public LeaderMoves(Duration election, LongSupplier nanos) {
+  public LeaderMoves(Duration election, Scheduler scheduler) {
     long millis = election.toMillis();
     this.backoff = Backoff.ofMillis(FIRST_TIMEOUTS * millis, MOST_TIMEOUTS * millis);
-    this.nanos = nanos;
+    this.scheduler = scheduler;
   }
 
   /**
@@ -49,7 +49,7 @@ public final class LeaderMoves {
     Failure last = failures.get(group.name());
     int retries = 0;
     if (last != null && last.leader().equals(leader)) {
-      if (nanos.getAsLong() - last.nextNanos() < 0) {
+      if (scheduler.nanos() - last.nextNanos() < 0) {
         return;
       }
       retries = last.retries() + 1;
@@ -58,7 +58,7 @@ public final class LeaderMoves {
       work.run();
       failures.remove(group.name());
     } catch (RuntimeException e) {
-      long next = nanos.getAsLong() + backoff.nanos(retries);
+      long next = scheduler.nanos() + scheduler.backoffNanos(backoff, retries);
       failures.put(group.name(), new Failure(leader, retries, next));
       throw e;
     }

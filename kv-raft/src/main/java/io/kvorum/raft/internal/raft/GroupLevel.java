@@ -336,8 +336,6 @@ public final class GroupLevel {
   }
 
   private CompletableFuture<PeerAnswer> askBriefly(String peer, PeerRequest request) {
-    return scheduler
-        .ticker()
-        .orTimeout(ask.apply(peer, request), ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+    return scheduler.orTimeout(ask.apply(peer, request), ANSWER_MILLIS, TimeUnit.MILLISECONDS);
   }
 }

@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.raft.internal.member.Gates;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.IOException;
@@ -186,7 +186,7 @@ public final class Appenders implements RpcType {
         isSettled = true;
         if (getLeaderState().isFollowerBootstrapping(getFollower())) {
           // Not on this thread: a leader that steps down waits for it under that monitor.
-          Threads.start("kvorum-settles-" + getFollowerId(), this::catchUpInRatis);
+          Scheduler.SYSTEM.start("kvorum-settles-" + getFollowerId(), this::catchUpInRatis);
         }
       }
     }

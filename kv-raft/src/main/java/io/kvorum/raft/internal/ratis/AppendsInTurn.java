@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.runtime.Threads;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.EnumSet;
 import java.util.Map;
@@ -257,10 +256,8 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
         call.close(Status.OK, new Metadata());
         return false;
       }
-      try {
-        Threads.sleep(POLL_MILLIS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt(); // the server closes
+      Ticker.SYSTEM.park(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+      if (Thread.currentThread().isInterrupted()) { // the server closes
         call.close(Status.OK, new Metadata());
         return false;
       }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -18,7 +18,7 @@ final class DaemonCall {
   /** The result of the call; an exception of the call fails the future. */
   static CompletableFuture<RaftClientReply> of(Callable<CompletableFuture<RaftClientReply>> call) {
     CompletableFuture<CompletableFuture<RaftClientReply>> begun = new CompletableFuture<>();
-    Threads.start(
+    Scheduler.SYSTEM.start(
         "kvorum-asks",
         () -> {
           try {

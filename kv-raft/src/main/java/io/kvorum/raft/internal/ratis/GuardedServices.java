@@ -6,7 +6,7 @@ import io.kvorum.raft.internal.member.VoteGate;
 import io.kvorum.raft.internal.raft.RaftVoter.Vote;
 import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.HostNames;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.Dialling;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -239,7 +239,7 @@ public final class GuardedServices implements GrpcServices {
   /** Replaces Ratis's connections to a replica; does not wait. */
   public void redial(RaftPeerId peer) {
     // the old connections have some seconds to end, and the caller none
-    Threads.start(
+    Scheduler.SYSTEM.start(
         "kvorum-dials-" + peer,
         () -> services.handleException(peer, new IOException("is made anew"), true));
   }

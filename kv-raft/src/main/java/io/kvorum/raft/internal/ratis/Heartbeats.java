@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.runtime.Threads;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
@@ -69,7 +69,7 @@ public final class Heartbeats implements AutoCloseable {
   public void start(
       String node, BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
     // A dedicated thread, because a group whose log waits for the disk blocks the sender.
-    Threads.start("kvorum-" + node + "-heartbeats", () -> run(links));
+    Scheduler.SYSTEM.start("kvorum-" + node + "-heartbeats", () -> run(links));
   }
 
   private void run(BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
@@ -96,7 +96,7 @@ public final class Heartbeats implements AutoCloseable {
     try {
       send(all, replica);
     } catch (RuntimeException e) {
-      Threads.report(e);
+      Scheduler.SYSTEM.reportStep(e);
     }
   }
 

@@ -169,7 +169,6 @@ public final class ReadIndexes {
     PeerRequest.ReadIndex question =
         new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, ownTerm.apply(leader));
     return scheduler
-        .ticker()
         .orTimeout(
             ask(request -> peers.ask(leader, request), question),
             millis,

@@ -100,7 +100,7 @@ public final class ReadTimestamps implements TimestampSource {
   }
 
   private CompletableFuture<Long> confirmed(Deadline deadline, boolean byLease) {
-    long began = scheduler.ticker().nanos();
+    long began = scheduler.nanos();
     return catchUp(deadline, byLease)
         .thenApply(
             position -> {

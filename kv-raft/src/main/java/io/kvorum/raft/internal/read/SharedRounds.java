@@ -73,7 +73,7 @@ public final class SharedRounds<T> {
     if (due == null || (running > 0 && spacing == Pacing.NO_OVERLAP)) {
       return null;
     }
-    long now = scheduler.ticker().nanos();
+    long now = scheduler.nanos();
     if (running > 0 && now - lastBegan < spacing) {
       if (!hasAlarm) {
         hasAlarm = true;
@@ -99,7 +99,7 @@ public final class SharedRounds<T> {
   }
 
   private void begin(CompletableFuture<T> asked) {
-    long began = scheduler.ticker().nanos();
+    long began = scheduler.nanos();
     CompletableFuture<T> answer;
     try {
       answer = round.get();
@@ -113,7 +113,7 @@ public final class SharedRounds<T> {
 
   private void end(
       CompletableFuture<T> asked, long began, T value, @Nullable Throwable error, boolean atOnce) {
-    long now = scheduler.ticker().nanos();
+    long now = scheduler.nanos();
     // The answer first: its receiver may ask again, and come into the next round.
     if (error != null) {
       asked.completeExceptionally(error);

@@ -70,7 +70,7 @@ final class Failover {
     this.links = links;
     this.scheduler = scheduler;
     this.serving = serving;
-    this.routes = new ToldRoutes(scheduler.ticker());
+    this.routes = new ToldRoutes(scheduler);
   }
 
   ToldRoutes routes() {
@@ -146,12 +146,10 @@ final class Failover {
   CompletableFuture<ResultProto> askOne(String member, CallProto.Builder call, Deadline deadline) {
     return CallEffect.READS.result(
         member,
-        scheduler
-            .ticker()
-            .orTimeout(
-                links.apply(member, new PeerRequest.Call(call.build())),
-                share(deadline),
-                TimeUnit.MILLISECONDS));
+        scheduler.orTimeout(
+            links.apply(member, new PeerRequest.Call(call.build())),
+            share(deadline),
+            TimeUnit.MILLISECONDS));
   }
 
   /* Half of the time that is left, so that another member can be asked, too. */

@@ -126,8 +126,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     this.scheduler = context.scheduler();
     this.links = context.links().inGroup(address, this::addresses);
     this.leaderCache =
-        new LeaderCache(
-            group, this::askMembers, this::nodes, context.contact(), scheduler.ticker());
+        new LeaderCache(group, this::askMembers, this::nodes, context.contact(), scheduler);
     this.serving = new Serving(context.id(), context.blobs().activity());
     this.members = new Failover(leaderCache, this::askMember, scheduler, serving, denial);
     this.store = new RemoteStore(members, READ);

@@ -78,7 +78,7 @@ final class FailureDetector {
 
   /* The problem to log now; empty while all is well, or not known to be otherwise. */
   private String trouble() {
-    long now = scheduler.ticker().nanos();
+    long now = scheduler.nanos();
     if (server.leader().isEmpty()) {
       Set<String> others = new TreeSet<>(server.voters().current());
       others.remove(server.self());
@@ -139,7 +139,7 @@ final class FailureDetector {
   private void tell(String trouble) {
     boolean same = trouble.equals(seen);
     seen = trouble;
-    long now = scheduler.ticker().nanos();
+    long now = scheduler.nanos();
     long quiet = trouble.equals(said) ? REPEAT_NANOS : GAP_NANOS;
     boolean old = saidAsLeader && !server.isElected() && trouble.equals(said);
     if (!same || old || (said.isEmpty() ? trouble.isEmpty() : now - saidNanos < quiet)) {

@@ -195,7 +195,6 @@ public final class Membership {
     }
     Newcomer learner = new Newcomer(add.id(), add.address());
     return scheduler
-        .ticker()
         .orTimeout(
             learner
                 .check(links, members.group(), level.getAsInt(), others, scheduler)
@@ -293,10 +292,8 @@ public final class Membership {
     }
     // The time bounds the checks themselves: a removal must not begin long after its refusal.
     return scheduler
-        .ticker()
         .orTimeout(
             scheduler
-                .ticker()
                 .orTimeout(
                     holdParts(to.keySet()).thenCompose(nothing -> haveCaughtUp(left, to.keySet())),
                     remove.timeoutMillis(),

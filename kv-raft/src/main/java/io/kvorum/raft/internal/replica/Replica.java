@@ -692,7 +692,7 @@ public final class Replica {
     endThreads();
 
     CompletableFuture<?> end = stop.begin();
-    boolean hasEnded = Waiting.untilDone(end, SERVER_SECONDS);
+    boolean hasEnded = Waiting.untilDone(end, SERVER_SECONDS, scheduler);
     awaitSubscribers();
     if (!hasEnded || end.isCompletedExceptionally()) {
       scheduler.close();

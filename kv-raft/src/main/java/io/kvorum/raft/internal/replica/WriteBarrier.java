@@ -114,7 +114,7 @@ public final class WriteBarrier {
     Pausing pausing = new Pausing(last.incrementAndGet(), silence);
     boolean atOnce;
     synchronized (this) {
-      atOnce = open.isEmpty() ? nextFrom - scheduler.ticker().nanos() <= 0 : !isEnding;
+      atOnce = open.isEmpty() ? nextFrom - scheduler.nanos() <= 0 : !isEnding;
       if (atOnce) {
         opened(pausing);
       } else {
@@ -130,7 +130,7 @@ public final class WriteBarrier {
   /* Guarded by this. */
   private void opened(Pausing pausing) {
     if (open.isEmpty()) {
-      began = scheduler.ticker().nanos();
+      began = scheduler.nanos();
       isEnding = false;
     }
     pausing.term = server.term();
@@ -236,8 +236,8 @@ public final class WriteBarrier {
       }
       isEnding = true;
       if (open.isEmpty()) {
-        long length = Math.min(scheduler.ticker().nanos() - began, pausing.silence.toNanos());
-        nextFrom = scheduler.ticker().nanos() + length;
+        long length = Math.min(scheduler.nanos() - began, pausing.silence.toNanos());
+        nextFrom = scheduler.nanos() + length;
         scheduler.later(length, this::openWaiting);
       }
     }

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.runtime;
 
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 
 /**
@@ -23,11 +22,6 @@ public final class Backoff {
   /** A backoff with these bounds for the first delay and for the longest delay. */
   public static Backoff ofMillis(long first, long longest) {
     return new Backoff(Duration.ofMillis(first).toNanos(), Duration.ofMillis(longest).toNanos());
-  }
-
-  /** The delay before the next attempt, after the given number of retries. */
-  public long nanos(int retries) {
-    return nanos(retries, ThreadLocalRandom.current());
   }
 
   long nanos(int retries, RandomGenerator random) {

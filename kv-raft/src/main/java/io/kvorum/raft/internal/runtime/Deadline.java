@@ -16,24 +16,9 @@ public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
   private static final Duration SHORTEST = Duration.ofMillis(1);
   private static final Duration LONGEST = Duration.ofHours(1);
 
-  /**
-   * The deadline of a call that begins now.
-   *
-   * @throws InvalidArgumentException if the timeout is not one of 1 ms to 1 hour
-   */
-  public static Deadline after(Duration timeout) {
-    return after(timeout, Ticker.SYSTEM);
-  }
-
-  /** The deadline of a call that begins now, on another clock. */
-  public static Deadline after(Duration timeout, Ticker ticker) {
+  static Deadline after(Duration timeout, Ticker ticker) {
     checkTimeout(timeout, "timeout");
     return ofNanos(timeout.toNanos(), ticker);
-  }
-
-  /** A deadline that has passed. */
-  public static Deadline passed() {
-    return ofNanos(0, Ticker.SYSTEM);
   }
 
   private static Deadline ofNanos(long timeout, Ticker ticker) {

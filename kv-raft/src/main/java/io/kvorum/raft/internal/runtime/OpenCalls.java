@@ -47,7 +47,7 @@ public final class OpenCalls<T extends OpenCalls.Call> {
 
   /** Adds a call that expires after the given time, unless it is removed before. */
   public synchronized void add(T call, long nanos) {
-    call.due = scheduler.ticker().nanos() + nanos;
+    call.due = scheduler.nanos() + nanos;
     call.next = newest;
     if (newest != null) {
       newest.previous = call;
@@ -109,7 +109,7 @@ public final class OpenCalls<T extends OpenCalls.Call> {
   }
 
   private synchronized List<T> takeExpired() {
-    long now = scheduler.ticker().nanos();
+    long now = scheduler.nanos();
     long soonest = Long.MAX_VALUE;
     List<T> expired = new ArrayList<>();
     for (T call : all()) {

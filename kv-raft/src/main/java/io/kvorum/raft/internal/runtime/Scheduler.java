@@ -178,7 +178,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
    * that Ratis starts from there are daemons, too.
    */
   public <T> T call(String name, Supplier<T> work) {
-    return Threads.call(work, task -> start(name, task));
+    return Threads.call(work, task -> start(name, task), ticker);
   }
 
   /**
@@ -187,11 +187,6 @@ public final class Scheduler implements Ticker, AutoCloseable {
    */
   public void reportStep(Exception failure) {
     Threads.report(failure, failures);
-  }
-
-  /** The clock by which its tasks are due. */
-  public Ticker ticker() {
-    return ticker;
   }
 
   /** Runs a task once the time has passed; null when this scheduler is closed. */

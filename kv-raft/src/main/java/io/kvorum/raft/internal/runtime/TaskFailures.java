@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TaskFailures {
 
-  /** For the threads that no scheduler owns. */
+  /** For {@link Scheduler#SYSTEM}. */
   static final TaskFailures ALL = new TaskFailures(Ticker.SYSTEM);
 
   private static final Logger LOG = LoggerFactory.getLogger(TaskFailures.class);
@@ -34,7 +34,7 @@ final class TaskFailures {
     StackTraceElement[] trace = failure.getStackTrace();
     String kind = owner + " " + failure.getClass() + (trace.length == 0 ? "" : " at " + trace[0]);
     quiet.values().removeIf(Deadline::hasPassed);
-    if (quiet.putIfAbsent(kind, Deadline.after(QUIET, ticker)) == null) {
+    if (quiet.putIfAbsent(kind, ticker.deadline(QUIET)) == null) {
       LOG.warn("{}: a background task has failed", owner, failure);
     }
   }

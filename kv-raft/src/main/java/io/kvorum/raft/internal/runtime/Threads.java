@@ -11,17 +11,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Makes every thread of this module. All are daemons, and a task that throws is logged. Work that
- * never blocks needs no thread: it belongs on the {@link Scheduler}.
- */
-public final class Threads {
+/** Makes the threads of a {@link Scheduler}. All are daemons, and a task that throws is logged. */
+final class Threads {
 
   private static final Logger LOG = LoggerFactory.getLogger(Threads.class);
   private static final long IDLE_SECONDS = 10;
@@ -29,26 +25,11 @@ public final class Threads {
 
   private Threads() {}
 
-  /** A thread that is not started yet. */
-  public static Thread create(String name, Runnable task) {
-    return create(name, task, TaskFailures.ALL);
-  }
-
   static Thread create(String name, Runnable task, TaskFailures failures) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
     thread.setUncaughtExceptionHandler((ended, failure) -> failures.report(name, failure));
     return thread;
-  }
-
-  /** Runs a task in a new thread. */
-  public static void start(String name, Runnable task) {
-    create(name, task).start();
-  }
-
-  /** Up to the given number of threads for tasks that may block. Idle threads end. */
-  public static ExecutorService pool(String name, int threads) {
-    return pool(threads, task -> create(name, task));
   }
 
   static ExecutorService pool(int threads, ThreadFactory factory) {
@@ -59,16 +40,7 @@ public final class Threads {
     return pool;
   }
 
-  /**
-   * Runs work in a new thread, waits for its end, and passes on its result or exception. An
-   * interrupt of the calling thread does not reach the work; the flag is set afterwards. Threads
-   * that Ratis starts from there are daemons, too.
-   */
-  public static <T> T call(String name, Supplier<T> work) {
-    return call(work, task -> start(name, task));
-  }
-
-  static <T> T call(Supplier<T> work, Executor thread) {
+  static <T> T call(Supplier<T> work, Executor thread, Ticker ticker) {
     CompletableFuture<T> result = new CompletableFuture<>();
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
     thread.execute(
@@ -79,7 +51,8 @@ public final class Threads {
             failure.complete(e);
           }
         });
-    boolean unused = Waiting.untilDone(CompletableFuture.anyOf(result, failure), YEAR_SECONDS);
+    boolean unused =
+        Waiting.untilDone(CompletableFuture.anyOf(result, failure), YEAR_SECONDS, ticker);
     if (result.isDone()) {
       return result.join();
     }
@@ -92,24 +65,6 @@ public final class Threads {
       throw error;
     }
     throw (RuntimeException) thrown;
-  }
-
-  /** Sleeps for up to the given time; an interrupt ends the sleep and stays set. */
-  public static void park(long nanos) {
-    LockSupport.parkNanos(nanos);
-  }
-
-  /** Sleeps for the given time. */
-  public static void sleep(long millis) throws InterruptedException {
-    Thread.sleep(millis);
-  }
-
-  /**
-   * Logs the failure of a step after which the loop of this thread goes on. That a replica is away,
-   * or a group has closed meanwhile, is not worth reporting.
-   */
-  public static void report(Exception failure) {
-    report(failure, TaskFailures.ALL);
   }
 
   static void report(Exception failure, TaskFailures failures) {

@@ -16,7 +16,8 @@ final class Timeouts {
 
   private static final long IDLE_SECONDS = 5;
   private static final ScheduledThreadPoolExecutor TIMER =
-      new ScheduledThreadPoolExecutor(1, task -> Threads.create("kvorum-timeouts", task));
+      new ScheduledThreadPoolExecutor(
+          1, task -> Threads.create("kvorum-timeouts", task, TaskFailures.ALL));
 
   static {
     TIMER.setRemoveOnCancelPolicy(true);

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.runtime;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
-import io.kvorum.api.UnavailableException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -47,13 +46,13 @@ public final class Waiting {
    *
    * @return false if it was not done when the time had passed
    */
-  public static boolean untilDone(CompletableFuture<?> future, long seconds) {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+  public static boolean untilDone(CompletableFuture<?> future, long seconds, Ticker ticker) {
+    long end = ticker.nanos() + TimeUnit.SECONDS.toNanos(seconds);
     boolean interrupted = false;
     try {
-      while (!future.isDone() && end - System.nanoTime() > 0) {
+      while (!future.isDone() && end - ticker.nanos() > 0) {
         try {
-          Object unused = future.get(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+          Object unused = future.get(end - ticker.nanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
           interrupted = true;
         } catch (ExecutionException | TimeoutException e) {
@@ -66,21 +65,6 @@ public final class Waiting {
         Thread.currentThread().interrupt();
       }
     }
-  }
-
-  /**
-   * Waits for the given time.
-   *
-   * @param when the context for the message of an interruption
-   * @throws UnavailableException if the thread is interrupted
-   */
-  public static void pause(long nanos, String when) {
-    pause(Ticker.SYSTEM, nanos, when);
-  }
-
-  /** Waits by another clock, such as that of a deadline. */
-  public static void pause(Ticker ticker, long nanos, String when) {
-    ticker.pause(nanos, when);
   }
 
   /** The exception itself, with this thread's stack, if it is one of ours; else wrapped. */

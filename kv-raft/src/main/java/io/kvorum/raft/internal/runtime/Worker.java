@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A thread for a loop that may block. It is asked to stop and is never interrupted, because an
- * interrupt closes the file channels that it uses. Thread-safe.
+ * interrupt closes the file channels that it uses. The loop must end once {@link #isStopping} is
+ * true. Thread-safe.
  */
 public final class Worker implements AutoCloseable {
 
@@ -14,11 +15,6 @@ public final class Worker implements AutoCloseable {
 
   private final CountDownLatch stopping = new CountDownLatch(1);
   private final Thread thread;
-
-  /** The loop must end once {@link #isStopping} is true. */
-  public Worker(String name, Runnable loop) {
-    this(Threads.create(name, loop));
-  }
 
   Worker(Thread thread) {
     this.thread = thread;

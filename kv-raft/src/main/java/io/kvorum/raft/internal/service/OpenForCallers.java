@@ -59,7 +59,7 @@ final class OpenForCallers implements AutoCloseable {
   OpenForCallers(Scheduler scheduler, Duration idle) {
     this.last = new AtomicLong(scheduler.random().nextLong(1L << 62));
     this.idleNanos = idle.toNanos();
-    this.ticker = scheduler.ticker();
+    this.ticker = scheduler;
     scheduler.every(Math.min(LOOK_NANOS, idleNanos), this::closeIdle);
   }
 

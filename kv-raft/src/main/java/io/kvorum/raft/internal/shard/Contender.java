@@ -196,7 +196,7 @@ final class Contender implements Committer<DistributedTransaction> {
 
   /* Each holder counts as one loss, however often it is met. */
   private synchronized boolean isStuckBehind(TransactionId met) {
-    long now = shards.scheduler().ticker().nanos();
+    long now = shards.scheduler().nanos();
     if (!met.equals(holder)) {
       holder = met;
       holderMetNanos = now;

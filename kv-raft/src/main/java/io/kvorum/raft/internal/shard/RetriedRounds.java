@@ -40,7 +40,6 @@ final class RetriedRounds<T> {
   private void attempt(int retries) {
     CompletableFuture<Void> unused =
         scheduler
-            .ticker()
             .orTimeout(
                 round.get().copy() // others wait for the same answer
                 ,

@@ -243,7 +243,7 @@ final class Snapshots {
     }
 
     private long nanos() {
-      return shards.scheduler().ticker().nanos();
+      return shards.scheduler().nanos();
     }
 
     private CompletableFuture<Map<String, Long>> newest() {

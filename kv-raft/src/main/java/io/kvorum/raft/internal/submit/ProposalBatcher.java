@@ -209,7 +209,7 @@ final class ProposalBatcher {
     } else {
       outstanding++;
       commandsUnderWay += group.size();
-      lastProposed = scheduler.ticker().nanos();
+      lastProposed = scheduler.nanos();
     }
     return group;
   }
@@ -261,7 +261,7 @@ final class ProposalBatcher {
     if (outstanding >= Pacing.MOST || waiting.isEmpty()) {
       return false;
     }
-    long early = spacing - (scheduler.ticker().nanos() - lastProposed);
+    long early = spacing - (scheduler.nanos() - lastProposed);
     if (early > 0 && !hasAlarm) {
       hasAlarm = true;
       scheduler.later(early, this::alarm);
@@ -277,7 +277,7 @@ final class ProposalBatcher {
   }
 
   private void propose(List<Member> group) {
-    long began = scheduler.ticker().nanos();
+    long began = scheduler.nanos();
     GatedCommand proposal =
         new GatedCommand(CommandPart.join(group.stream().map(Member::command).toList()), scheduler);
     CompletableFuture<Void> unused =
@@ -295,7 +295,7 @@ final class ProposalBatcher {
   }
 
   private synchronized void succeeded(long began, @Nullable EntryTimes times) {
-    pacing.ended(began, scheduler.ticker().nanos(), times == null ? 0 : times.log());
+    pacing.ended(began, scheduler.nanos(), times == null ? 0 : times.log());
   }
 
   private void done(int commands) {

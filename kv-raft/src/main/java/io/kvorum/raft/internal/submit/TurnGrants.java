@@ -89,9 +89,7 @@ final class TurnGrants {
     CompletableFuture<Runnable> granted = new CompletableFuture<>();
     Future<?> late = scheduler.after(PATIENCE_NANOS, () -> granted.complete(end));
     CompletableFuture<PeerAnswer> unused =
-        ask(
-                leader,
-                new PeerRequest.Turn(Step.TAKE, number, key, scheduler.ticker().nanos() - since))
+        ask(leader, new PeerRequest.Turn(Step.TAKE, number, key, scheduler.nanos() - since))
             .whenComplete(
                 (answer, error) -> {
                   Turns.cancel(late);

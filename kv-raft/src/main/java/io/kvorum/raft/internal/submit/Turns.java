@@ -248,10 +248,9 @@ public final class Turns {
     private @Nullable Place next(boolean onPending) {
       synchronized (Turns.this) {
         if (served == 1) {
-          openUntil = scheduler.ticker().nanos() + OPEN_NANOS;
+          openUntil = scheduler.nanos() + OPEN_NANOS;
         }
-        boolean isOpen =
-            served < callers && (served <= 1 || openUntil - scheduler.ticker().nanos() > 0);
+        boolean isOpen = served < callers && (served <= 1 || openUntil - scheduler.nanos() > 0);
         if (hasEnded || !isOpen || queue().isEmpty()) {
           return null;
         }

@@ -216,7 +216,7 @@ public final class RemoteCluster implements AutoCloseable {
     List<String> silent = new ArrayList<>();
     for (String address : start.settings().seeds()) {
       try {
-        long asked = start.scheduler().ticker().nanos();
+        long asked = start.scheduler().nanos();
         return new Contact(
             address, new RemoteReplica(address, start.links(), start.scheduler()).status(), asked);
       } catch (UnavailableException e) {

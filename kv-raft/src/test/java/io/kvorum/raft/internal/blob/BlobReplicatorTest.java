@@ -11,6 +11,7 @@ import io.kvorum.raft.internal.blob.BlobReplicator.Held;
 import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
@@ -75,7 +76,7 @@ final class BlobReplicatorTest {
     Held held = store(1, Duration.ofSeconds(20));
     voters = new Voters(Set.of("a", "c", "d"), Set.of("a", "b", "c"));
     assertThat(spread.counts(held)).isFalse();
-    spread.store(held, Deadline.after(Duration.ofSeconds(20)));
+    spread.store(held, Scheduler.SYSTEM.deadline(Duration.ofSeconds(20)));
     assertThat(spread.counts(held)).isTrue();
     assertThat(held.holders()).containsExactlyInAnyOrder("a", "b", "d");
   }
@@ -95,7 +96,7 @@ final class BlobReplicatorTest {
     BlobBudget budget = nodes.node("a").budget();
     BlobBudget.Share[] shares = new BlobBudget.Share[TestNodes.BUDGET];
     for (int i = 0; i < shares.length; i++) {
-      shares[i] = budget.take(Deadline.after(SOON));
+      shares[i] = budget.take(Scheduler.SYSTEM.deadline(SOON));
     }
     assertThatThrownBy(() -> store(1, SOON)).isInstanceOf(OverloadedException.class);
     shares[0].use();

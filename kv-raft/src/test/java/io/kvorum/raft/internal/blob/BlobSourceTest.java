@@ -9,6 +9,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -117,7 +118,7 @@ final class BlobSourceTest {
   void aPartThatCannotBeOpenedIsNeitherDamagedNorLost() throws IOException {
     Path file = folder.resolve("a").resolve(PART.sha256());
     Files.createSymbolicLink(file, file); // the open fails, as with too many open files
-    Deadline deadline = Deadline.after(Duration.ofSeconds(20));
+    Deadline deadline = Scheduler.SYSTEM.deadline(Duration.ofSeconds(20));
     BlobSource ofB = new BlobSource(nodes.node("b"), true, () -> nodes.others("b"), nodes::ask);
 
     assertThatThrownBy(() -> source.find(PART, deadline)).hasMessageContaining("opened now");
@@ -131,11 +132,11 @@ final class BlobSourceTest {
   }
 
   private boolean fetch() {
-    return source.fetch(PART, Deadline.after(Duration.ofSeconds(20)));
+    return source.fetch(PART, Scheduler.SYSTEM.deadline(Duration.ofSeconds(20)));
   }
 
   private byte[] read() {
-    return source.read(PART, Deadline.after(Duration.ofSeconds(20)));
+    return source.read(PART, Scheduler.SYSTEM.deadline(Duration.ofSeconds(20)));
   }
 
   private void store(String id) {

@@ -81,7 +81,7 @@ class RetriesTest {
 
   @Test
   void aTransactionRunsAgainUntilItsDeadlineAndThenTellsTheConflict() {
-    ConflictRetries retries = new ConflictRetries(deadline, new Counts());
+    ConflictRetries retries = new ConflictRetries(deadline, new Counts(), Scheduler.SYSTEM);
     WriteConflictException conflict = new WriteConflictException(ConflictKind.READ, KEY);
 
     assertThatThrownBy(

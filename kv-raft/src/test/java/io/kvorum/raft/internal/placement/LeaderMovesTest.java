@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,17 +17,16 @@ class LeaderMovesTest {
   private static final Set<String> VOTERS = Set.of("n1", "n2", "n3");
   private static final Step LEAD = new Step(Step.Kind.LEAD, "a", "n2");
 
-  private long seconds;
-  private final LeaderMoves moves =
-      new LeaderMoves(Duration.ofSeconds(1), () -> TimeUnit.SECONDS.toNanos(seconds));
+  private final ManualClock clock = new ManualClock();
+  private final LeaderMoves moves = new LeaderMoves(Duration.ofSeconds(1), clock.scheduler());
 
   @Test
   void attemptsThatFailBecomeRareAndNeverEnd() {
     List<Long> gaps = new ArrayList<>();
-    for (long last = 0; seconds < 3_600; seconds++) {
+    for (long last = 0; seconds() < 3_600; pass(1)) {
       if (fails(LEAD, "n1")) {
-        gaps.add(seconds - last);
-        last = seconds;
+        gaps.add(seconds() - last);
+        last = seconds();
       }
     }
 
@@ -51,13 +51,13 @@ class LeaderMovesTest {
 
   @Test
   void aMoveThatSucceedsEndsTheBackoff() {
-    for (int i = 0; i < 10; i++, seconds += 128) {
+    for (int i = 0; i < 10; i++, pass(128)) {
       assertThat(fails(LEAD, "n1")).isTrue();
     }
     moves.take(LEAD, group("a", "n1"), () -> {});
 
     assertThat(fails(LEAD, "n1")).isTrue();
-    seconds += 2;
+    pass(2);
     assertThat(fails(LEAD, "n1")).isTrue();
   }
 
@@ -78,5 +78,13 @@ class LeaderMovesTest {
 
   private static Layout.Group group(String name, String leader) {
     return new Layout.Group(name, VOTERS, VOTERS, leader, null);
+  }
+
+  private long seconds() {
+    return TimeUnit.NANOSECONDS.toSeconds(clock.nanos());
+  }
+
+  private void pass(long seconds) {
+    clock.advance(Duration.ofSeconds(seconds));
   }
 }

@@ -12,7 +12,6 @@ import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Protos;
-import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -49,7 +48,9 @@ final class FailoverTest {
         members.read(CallProto.Builder::setTime, Protos.applied(0), scheduler.deadline(timeout));
     clock.advance(timeout);
     assertThat(asked).isDone();
-    return Waiting.until(Deadline.passed(), asked, KvException::new).result().getTimestamp();
+    return Waiting.until(Scheduler.SYSTEM.passed(), asked, KvException::new)
+        .result()
+        .getTimestamp();
   }
 
   @Test

@@ -40,7 +40,7 @@ final class ThreeMembers {
             node -> links.apply(node, new PeerRequest.AskMembers()),
             () -> Set.copyOf(NAMES),
             null,
-            scheduler.ticker()),
+            scheduler),
         links,
         scheduler,
         new Serving("n4", new Activity(Scheduler.SYSTEM)),

@@ -18,7 +18,7 @@ class BackoffTest {
   void aDelayIsInTheUpperHalfOfABoundThatDoubles(@ForAll @IntRange(max = 200) int retries) {
     long bound = (long) Math.min(4e6 * Math.pow(2, retries), 100e6);
 
-    assertThat(BACKOFF.nanos(retries)).isBetween(bound / 2, bound - 1);
+    assertThat(Scheduler.SYSTEM.backoffNanos(BACKOFF, retries)).isBetween(bound / 2, bound - 1);
   }
 
   @Test

@@ -76,8 +76,8 @@ class SchedulerTest {
 
   @Test
   void aThreadAndAPoolLogTheirFailedTasks() {
-    Threads.start("a-thread", SchedulerTest::fail);
-    ExecutorService pool = Threads.pool("a-pool", 1);
+    scheduler.start("a-thread", SchedulerTest::fail);
+    ExecutorService pool = scheduler.pool("a-pool", 1);
     pool.execute(SchedulerTest::fail);
     pool.shutdown();
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class WorkerTest {
 
-  private final Worker worker = new Worker("worker", this::loop);
+  private final Worker worker = Scheduler.SYSTEM.worker("worker", this::loop);
   private Runnable work = () -> {};
   private final CompletableFuture<Boolean> sawStop = new CompletableFuture<>();
 
@@ -28,7 +28,7 @@ class WorkerTest {
     start(
         () -> {
           worker.rest(1, TimeUnit.HOURS);
-          Waiting.pause(TimeUnit.MILLISECONDS.toNanos(100), "in the last step");
+          Scheduler.SYSTEM.pause(TimeUnit.MILLISECONDS.toNanos(100), "in the last step");
         });
     assertThat(worker.isStopping()).isFalse();
 

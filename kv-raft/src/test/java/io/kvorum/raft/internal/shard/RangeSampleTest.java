@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.StoreOptions;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.shard.RangeSizes.Slice;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.store.rocks.StoreFiles;
@@ -79,7 +79,7 @@ final class RangeSampleTest {
 
   private List<Slice> slices(RocksMvccStore store, KeyRange range) {
     return new RangeSample(store, StoreFiles.of(store)::bytesOf, STRATA, 96 << 10)
-        .measure(range, ts, Deadline.after(Duration.ofMinutes(1)))
+        .measure(range, ts, Scheduler.SYSTEM.deadline(Duration.ofMinutes(1)))
         .slices();
   }
 

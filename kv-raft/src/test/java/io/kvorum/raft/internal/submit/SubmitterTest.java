@@ -87,7 +87,7 @@ final class SubmitterTest {
   }
 
   private static Deadline deadline() {
-    return Deadline.after(Duration.ofMinutes(1));
+    return Scheduler.SYSTEM.deadline(Duration.ofMinutes(1));
   }
 
   private final class Following implements LeaderRoute {
