@@ -15,12 +15,14 @@ import io.kvorum.raft.internal.backup.BackupBlobs;
 import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.raft.internal.log.StoredLog;
 import io.kvorum.raft.internal.node.DataDirectory;
+import io.kvorum.raft.internal.node.Environment;
 import io.kvorum.raft.internal.node.GroupFolder;
 import io.kvorum.raft.internal.node.HistoryFork;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.raft.internal.node.StoppedReplica;
+import io.kvorum.raft.internal.ratis.Production;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
@@ -69,19 +71,29 @@ public final class Recovery implements AutoCloseable {
   private static final String SCRATCH = "recovery";
 
   private final Path dir;
+  private final Scheduler scheduler;
+  private final Environment environment;
   private final DirectoryLock lock;
   private final ReplicaIdentity node;
   private final @Nullable String group;
   private final StoppedReplica lost;
   private final SortedMap<String, StoppedReplica> further = new TreeMap<>();
 
-  private Recovery(Path dir, DirectoryLock lock, @Nullable String group) throws IOException {
+  private Recovery(
+      Path dir,
+      DirectoryLock lock,
+      @Nullable String group,
+      Scheduler scheduler,
+      Environment environment)
+      throws IOException {
     this.dir = dir;
+    this.scheduler = scheduler;
+    this.environment = environment;
     this.lock = lock;
     this.node = ReplicaIdentity.read(dir);
     this.group = group;
     if (group == null) {
-      this.lost = StoppedReplica.read(dir);
+      this.lost = StoppedReplica.read(dir, environment);
       for (GroupFolder folder : GroupFolder.all(dir)) {
         try {
           further.put(folder.name(), readFurther(folder));
@@ -101,7 +113,7 @@ public final class Recovery implements AutoCloseable {
     if (!ReplicaCheck.isReplica(folder.path())) {
       throw new InvalidArgumentException(dir + " holds no replica of group " + folder.name());
     }
-    StoppedReplica replica = StoppedReplica.read(folder.path());
+    StoppedReplica replica = StoppedReplica.read(folder.path(), environment);
     ReplicaIdentity identity = replica.identity();
     String cluster = NodeSettings.clusterOf(node.cluster(), folder.name());
     if (!node.isRecovering() && !cluster.equals(identity.cluster())) {
@@ -130,7 +142,7 @@ public final class Recovery implements AutoCloseable {
    * @throws StoreFailedException if it cannot be read
    */
   public static Recovery open(Path dataDir) {
-    return openGroup(dataDir, null);
+    return open(dataDir, null, Scheduler.SYSTEM, new Production());
   }
 
   /**
@@ -141,10 +153,11 @@ public final class Recovery implements AutoCloseable {
    */
   public static Recovery open(Path dataDir, String group) {
     KvGroups.checkName(group);
-    return openGroup(dataDir, group);
+    return open(dataDir, group, Scheduler.SYSTEM, new Production());
   }
 
-  private static Recovery openGroup(Path dataDir, @Nullable String group) {
+  static Recovery open(
+      Path dataDir, @Nullable String group, Scheduler scheduler, Environment environment) {
     Path dir = dataDir.toAbsolutePath().normalize();
     if (!ReplicaCheck.isReplica(dir)) {
       throw new InvalidArgumentException(dir + " is no replica's data directory");
@@ -152,7 +165,7 @@ public final class Recovery implements AutoCloseable {
     try {
       DirectoryLock lock = DirectoryLock.takeExisting(dir);
       try {
-        return new Recovery(dir, lock, group);
+        return new Recovery(dir, lock, group, scheduler, environment);
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;
@@ -239,10 +252,10 @@ public final class Recovery implements AutoCloseable {
       throws IOException {
     try (Scratch scratch = Scratch.in(replica.dir())) {
       Path checkpoint = scratch.path().resolve("checkpoint");
-      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
+      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir(), environment)) {
         LogPosition unused = store.checkpoint(checkpoint);
       }
-      try (CheckpointableStore copy = StoppedReplica.openStore(scratch.path())) {
+      try (CheckpointableStore copy = StoppedReplica.openStore(scratch.path(), environment)) {
         copy.installCheckpoint(checkpoint);
         StoredLog.applyAll(replica.log(), copy);
         return BlobReads.keys(copy, lackingAfterCopying(copy, directories));
@@ -346,7 +359,7 @@ public final class Recovery implements AutoCloseable {
     all.add(lost); // it may have routes, too
     Set<TransactionId> prepared = new HashSet<>();
     for (StoppedReplica replica : all) {
-      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
+      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir(), environment)) {
         StoredLog.applyAll(replica.log(), store);
         prepared.addAll(StateReads.prepared(store));
       }
@@ -356,12 +369,12 @@ public final class Recovery implements AutoCloseable {
     }
     Set<TransactionId> committed = new HashSet<>();
     for (StoppedReplica replica : all) {
-      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
+      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir(), environment)) {
         prepared.stream().filter(id -> isCommitted(store, id)).forEach(committed::add);
       }
     }
     for (StoppedReplica replica : all) {
-      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir())) {
+      try (CheckpointableStore store = StoppedReplica.openStore(replica.dir(), environment)) {
         HistoryFork.commit(
             store, StateReads.prepared(store).stream().filter(committed::contains).toList());
       }
@@ -375,9 +388,9 @@ public final class Recovery implements AutoCloseable {
         .isPresent();
   }
 
-  private static void fork(StoppedReplica replica, String cluster, HistoryFork.Step step)
+  private void fork(StoppedReplica replica, String cluster, HistoryFork.Step step)
       throws IOException {
-    HistoryFork.replaceLog(replica.dir(), replica.log(), cluster, step, Scheduler.SYSTEM);
+    HistoryFork.replaceLog(replica.dir(), replica.log(), cluster, step, scheduler, environment);
   }
 
   private void endFurther(String name, StoppedReplica replica) throws IOException {

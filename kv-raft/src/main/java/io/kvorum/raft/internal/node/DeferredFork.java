@@ -145,7 +145,7 @@ public final class DeferredFork {
   private OptionalLong lackingFork() throws IOException {
     RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.LONGEST_ENTRY_BYTES);
     Optional<LogEntryProto> members = StoredMembers.applied(log);
-    try (CheckpointableStore store = StoppedReplica.openStore(root)) {
+    try (CheckpointableStore store = StoppedReplica.openStore(root, settings.environment())) {
       FeatureLevel.checkKnown(store);
       return members.isPresent() ? afterRecovery(store, members.get()) : afterRestore(store);
     }
@@ -206,7 +206,8 @@ public final class DeferredFork {
         settings.cluster(),
         (store, dir, cluster, scheduler) ->
             HistoryFork.beginAfter(store, dir, cluster, parentTs, scheduler),
-        settings.scheduler());
+        settings.scheduler(),
+        settings.environment());
     identity.endRecovery();
     LOG.info(
         "{}: {} was restored or recovered, and begins a new history", identity.replica(), root);

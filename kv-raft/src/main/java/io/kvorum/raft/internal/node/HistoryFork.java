@@ -117,12 +117,13 @@ public final class HistoryFork {
    * Applies the whole log of a data directory, drops it, and begins a history. After a crash in the
    * middle, the call can be repeated.
    */
-  public static void replaceLog(Path root, Path log, String cluster, Step step, Scheduler scheduler)
+  public static void replaceLog(
+      Path root, Path log, String cluster, Step step, Scheduler scheduler, Environment environment)
       throws IOException {
     Path scratch = root.resolve(OLD_LOG);
     DurableFiles.deleteTree(scratch);
     Files.createDirectory(scratch);
-    try (CheckpointableStore store = StoppedReplica.openStore(root)) {
+    try (CheckpointableStore store = StoppedReplica.openStore(root, environment)) {
       StoredLog.applyAll(log, store);
       // The store holds everything now. A rename leaves no half of a log behind.
       for (Path old : DurableFiles.list(root.resolve("raft"))) {

@@ -84,7 +84,7 @@ public final class RestoredDirectory {
     Path root = ofGroup.dataDir();
     DurableFiles.create(root);
     try (DirectoryLock lock = DirectoryLock.take(root);
-        CheckpointableStore store = StoppedReplica.openStore(root)) {
+        CheckpointableStore store = StoppedReplica.openStore(root, ofGroup.environment())) {
       lock.mark();
       Commit last = Restore.fill(store, parts, source, MvccStore.LATEST, root.resolve(SCRATCH));
       check.accept(store);

@@ -10,7 +10,6 @@ import io.kvorum.raft.internal.log.RaftLogTail;
 import io.kvorum.raft.internal.log.StoredLog;
 import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.store.DurableFiles;
-import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +39,7 @@ public record StoppedReplica(
    * @throws InvalidArgumentException if the replica does not have its copy of the data yet
    * @throws io.kvorum.api.StoreCorruptException if the data is damaged
    */
-  public static StoppedReplica read(Path dir) throws IOException {
+  public static StoppedReplica read(Path dir, Environment environment) throws IOException {
     ReplicaIdentity identity = ReplicaIdentity.read(dir);
     if (!identity.remembers()) {
       throw new InvalidArgumentException(
@@ -59,7 +58,7 @@ public record StoppedReplica(
             .orElse(DataDirectory.log(dir, identity.cluster()));
     SortedMap<String, String> members = new TreeMap<>(StoredMembers.read(log));
     RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.LONGEST_ENTRY_BYTES);
-    try (CheckpointableStore store = openStore(dir)) {
+    try (CheckpointableStore store = openStore(dir, environment)) {
       LogPosition applied = store.appliedPosition();
       LogPosition last =
           StoredLog.last(log).filter(entry -> entry.isAfter(applied)).orElse(applied);
@@ -69,8 +68,8 @@ public record StoppedReplica(
   }
 
   /** Opens the replicated store in such a directory; it fsyncs every write. */
-  public static CheckpointableStore openStore(Path dir) {
-    return RocksMvccStore.open(
-        dir.resolve("store"), StoreOptions.defaults().withFsmSyncMode(SyncMode.SYNC));
+  public static CheckpointableStore openStore(Path dir, Environment environment) {
+    return environment.store(
+        dir.resolve("store"), StoreOptions.defaults().withFsmSyncMode(SyncMode.SYNC), null);
   }
 }

@@ -38,10 +38,12 @@ public interface RaftVoter {
   /**
    * The answer to a candidate.
    *
+   * @param voter the replica that has answered; another one than was asked if an address has
+   *     changed hands
    * @param term of the voter
    * @param isRemoved whether the voter leads, and knows that the candidate was removed
    */
-  record Vote(boolean isGranted, long term, boolean isRemoved) {}
+  record Vote(String voter, boolean isGranted, long term, boolean isRemoved) {}
 
   /** The newest term that survives a loss of power. Does not block. */
   long durableTerm();

@@ -121,6 +121,7 @@ public final class GuardedServices implements GrpcServices {
                           ? SenderFields.withLeaderSteppedDown(signed)
                           : signed);
               return new Vote(
+                  reply.getServerReply().getReplyId().toStringUtf8(),
                   reply.getServerReply().getSuccess(),
                   reply.getTerm(),
                   reply.getShouldShutdown() && !gate.eligibility().outlivesRemoval());

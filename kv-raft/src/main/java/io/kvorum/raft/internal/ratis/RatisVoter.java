@@ -212,7 +212,7 @@ final class RatisVoter implements RaftVoter {
     boolean isRemoved =
         !grants
             && election.isRemoved(RaftPeerId.valueOf(request.candidate()), lastEntryOf(request));
-    return new Vote(grants, durableTerm(), isRemoved);
+    return new Vote(server.self(), grants, durableTerm(), isRemoved);
   }
 
   private static TermIndex lastEntryOf(VoteRequest request) {

@@ -71,7 +71,7 @@ public final class SenderFields {
         .setServerReply(
             RaftRpcReplyProto.newBuilder()
                 .setRequestorId(header.getRequestorId())
-                .setReplyId(header.getReplyId())
+                .setReplyId(ByteString.copyFromUtf8(vote.voter()))
                 .setRaftGroupId(header.getRaftGroupId())
                 .setCallId(header.getCallId())
                 .setSuccess(vote.isGranted()))

@@ -295,6 +295,14 @@ final class VoteGateTest {
   }
 
   /* n2 leads the term, and has sent its entry 0. */
+  @Test
+  void aVoteNamesTheReplicaThatGaveItAndNotTheOneThatWasAsked() throws IOException {
+    follow(THREE, LONG);
+    RequestVoteRequestProto request =
+        vote("n3", TERM + 1, 0).toBuilder().setServerRequest(header("n3", "n9")).build();
+    assertThat(gate.answer(SenderFields.read(request))).extracting("voter").isEqualTo("n1");
+  }
+
   private void follow(List<RaftPeer> members, Duration timeout) throws IOException {
     openGate(members, timeout);
     append(
@@ -372,7 +380,7 @@ final class VoteGateTest {
                 vote("n1", TERM + 1, 0).toBuilder().setServerRequest(header("n1", peer)).build()),
             request -> {
               sent.add(request);
-              return new RaftVoter.Vote(false, termOfAnswer, false);
+              return new RaftVoter.Vote(peer, false, termOfAnswer, false);
             });
     return sent.get(0);
   }
