@@ -345,9 +345,10 @@ public final class Replica {
             backupSource,
             new Relocation(largeReads, writes, host.threads().users()),
             new ReplicaReport(host, state, server, membership, health, level)::lines,
+            host.threads().users(),
             scheduler);
     readCalls.register(dispatcher);
-    operatorCalls.register(dispatcher, readCalls, host.threads().users());
+    operatorCalls.register(dispatcher, readCalls);
     new PeerHandlers(this, submitter, reads, handshake, identities, host.blobs(), parts)
         .register(dispatcher);
     this.statistics = statistics(host);

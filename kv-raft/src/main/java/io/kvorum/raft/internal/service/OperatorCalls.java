@@ -23,10 +23,10 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -36,7 +36,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  */
 public final class OperatorCalls implements AutoCloseable {
 
-  private static final Duration IDLE = Duration.ofMinutes(1);
+  private static final OpenForCallers.Limits COPIES =
+      new OpenForCallers.Limits("copies and holds on the log", 16, 64);
 
   private static final int PAGE_BYTES = 1 << 20;
 
@@ -44,47 +45,64 @@ public final class OperatorCalls implements AutoCloseable {
   private final BackupSource backups;
   private final Relocation relocation;
   private final Supplier<Map<String, String>> status;
+  private final Executor threads;
   private final OpenForCallers copies;
 
   /**
    * Creates the handlers of one replica.
    *
    * @param status the replica's status facts, by name
+   * @param threads may wait for long
    */
   public OperatorCalls(
       ReplicatedKv kv,
       BackupSource backups,
       Relocation relocation,
       Supplier<Map<String, String>> status,
+      Executor threads,
       Scheduler scheduler) {
     this.kv = kv;
     this.backups = backups;
     this.relocation = relocation;
     this.status = status;
-    this.copies = new OpenForCallers(scheduler, IDLE);
+    this.threads = threads;
+    this.copies = new OpenForCallers(COPIES, threads, scheduler);
   }
 
   /**
    * Adds its handlers.
    *
    * @param reads has the other resources that callers keep open
-   * @param threads may wait for long
    */
-  public void register(Dispatcher dispatcher, ReadCalls reads, Executor threads) {
+  public void register(Dispatcher dispatcher, ReadCalls reads) {
     dispatcher.onCall(KindCase.REPORT, threads, call -> report());
     dispatcher.onCall(KindCase.WRITE, threads, call -> write(call.getWrite()));
-    dispatcher.onCall(KindCase.CHECKPOINT, threads, call -> checkpoint());
-    dispatcher.onCall(KindCase.ARCHIVE, threads, call -> archive(call.getArchive()));
-    dispatcher.onCall(KindCase.FILE, threads, call -> file(call.getFile()));
+    dispatcher.onCall(KindCase.CHECKPOINT, (call, caller) -> run(() -> checkpoint(caller)));
+    dispatcher.onCall(
+        KindCase.ARCHIVE,
+        (call, caller) -> {
+          ArchiveProto step = call.getArchive();
+          return step.hasLogFrom() || step.hasBlob()
+              ? caller.read(threads, () -> archive(caller, step).build())
+              : run(() -> archive(caller, step));
+        });
+    dispatcher.onCall(
+        KindCase.FILE,
+        (call, caller) -> caller.read(threads, () -> file(caller, call.getFile()).build()));
     dispatcher.onCall(KindCase.RELOCATE, threads, call -> relocate());
     dispatcher.onCall(
         KindCase.CLOSE,
-        threads,
-        call -> {
-          reads.close(call.getClose());
-          copies.close(call.getClose());
-          return ResultProto.newBuilder();
-        });
+        (call, caller) ->
+            run(
+                () -> {
+                  reads.close(caller, call.getClose());
+                  copies.close(caller, call.getClose());
+                  return ResultProto.newBuilder();
+                }));
+  }
+
+  private CompletableFuture<ResultProto> run(Supplier<ResultProto.Builder> work) {
+    return CompletableFuture.supplyAsync(() -> work.get().build(), threads);
   }
 
   private ResultProto.Builder report() {
@@ -106,32 +124,33 @@ public final class OperatorCalls implements AutoCloseable {
         .setPosition(Protos.pair(commit.position().term(), commit.position().index()));
   }
 
-  private ResultProto.Builder checkpoint() {
+  private ResultProto.Builder checkpoint(Caller caller) {
     backups.checkAlone();
-    return copy(backups::open);
+    return copy(caller, backups::open);
   }
 
-  private ResultProto.Builder copy(Supplier<CheckpointExport.Source> checkpoint) {
-    long handle = copies.add(() -> new HeldCopy(checkpoint.get()));
-    byte[] manifest = copies.use(handle, HeldCopy.class, copy -> copy.source().manifest());
+  private ResultProto.Builder copy(Caller caller, Supplier<CheckpointExport.Source> checkpoint) {
+    long handle = copies.add(caller, () -> new HeldCopy(checkpoint.get()));
+    byte[] manifest = copies.use(caller, handle, HeldCopy.class, copy -> copy.source().manifest());
     return ResultProto.newBuilder().setHandle(handle).setContent(Protos.bytes(manifest));
   }
 
-  private ResultProto.Builder archive(ArchiveProto step) {
+  private ResultProto.Builder archive(Caller caller, ArchiveProto step) {
     try {
       return switch (step.getKindCase()) {
         case CHECKPOINT ->
             ResultProto.newBuilder().setMore(!backups.awaitCheckpoint(step.getCheckpoint()));
-        case HOLD -> hold();
+        case HOLD -> hold(caller);
         case REACHED ->
             copies.use(
+                caller,
                 step.getReached().getFirst(),
                 LogSource.Hold.class,
                 hold -> {
                   hold.reached(step.getReached().getSecond());
                   return ResultProto.newBuilder();
                 });
-        case COPY -> copy(backups::newest);
+        case COPY -> copy(caller, backups::newest);
         case LOG_FROM -> log(step.getLogFrom());
         case BLOB ->
             ResultProto.newBuilder()
@@ -145,13 +164,13 @@ public final class OperatorCalls implements AutoCloseable {
     }
   }
 
-  private ResultProto.Builder hold() {
+  private ResultProto.Builder hold(Caller caller) {
     LogSource.Hold hold = backups.hold();
     if (hold == null) {
       return ResultProto.newBuilder();
     }
     try {
-      return ResultProto.newBuilder().setHandle(copies.add(() -> hold));
+      return ResultProto.newBuilder().setHandle(copies.add(caller, () -> hold));
     } catch (OverloadedException e) {
       hold.close();
       throw e;
@@ -188,10 +207,11 @@ public final class OperatorCalls implements AutoCloseable {
     return page;
   }
 
-  private ResultProto.Builder file(FileProto file) {
+  private ResultProto.Builder file(Caller caller, FileProto file) {
     return ResultProto.newBuilder()
         .setContent(
             copies.use(
+                caller,
                 file.getHandle(),
                 HeldCopy.class,
                 copy -> copy.part(file.getPath(), file.getOffset())));

@@ -25,7 +25,6 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.watch.CommitReader;
 import io.kvorum.raft.internal.watch.CommitSource;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +41,8 @@ public final class ReadCalls implements AutoCloseable {
   private static final int PAGE_BYTES = 1 << 20;
   private static final int PAGE_ENTRIES = 10_000;
   private static final long LONGEST_WAIT_MILLIS = 3_000;
-  private static final Duration IDLE = Duration.ofMinutes(1);
+  private static final OpenForCallers.Limits CURSORS =
+      new OpenForCallers.Limits("cursors", 64, 256);
 
   /** This many pages of commits outside of its range end a page of events. */
   private static final int MOST_FRUITLESS = 64;
@@ -74,7 +74,7 @@ public final class ReadCalls implements AutoCloseable {
     this.commits = CommitSource.of(store);
     this.timestamps = timestamps;
     this.threads = threads;
-    this.cursors = new OpenForCallers(scheduler, IDLE);
+    this.cursors = new OpenForCallers(CURSORS, threads, scheduler);
   }
 
   /** Adds its handlers. */
@@ -83,31 +83,42 @@ public final class ReadCalls implements AutoCloseable {
         KindCase.TIMESTAMP,
         call -> find(call.getTimestamp(), null).thenApply(ts -> at(ts).build()));
     dispatcher.onCall(
-        KindCase.GET, call -> read(call.getGet(), call.getGet().getKey().toByteArray(), this::get));
-    dispatcher.onCall(KindCase.SCAN, call -> read(call.getScan(), null, this::scan));
-    dispatcher.onCall(KindCase.RECORD, call -> read(call.getRecord(), null, this::record));
-    dispatcher.onCall(KindCase.RECORDS, call -> read(call.getRecords(), null, this::records));
-    dispatcher.onCall(KindCase.EVENTS, call -> read(call.getEvents(), null, this::events));
+        KindCase.GET,
+        (call, caller) ->
+            read(caller, call.getGet(), call.getGet().getKey().toByteArray(), this::get));
+    dispatcher.onCall(
+        KindCase.SCAN,
+        (call, caller) -> read(caller, call.getScan(), null, (read, ts) -> scan(caller, read, ts)));
+    dispatcher.onCall(
+        KindCase.RECORD, (call, caller) -> read(caller, call.getRecord(), null, this::record));
+    dispatcher.onCall(
+        KindCase.RECORDS, (call, caller) -> read(caller, call.getRecords(), null, this::records));
+    dispatcher.onCall(
+        KindCase.EVENTS, (call, caller) -> read(caller, call.getEvents(), null, this::events));
     dispatcher.onCall(
         KindCase.TIME,
-        call ->
+        (call, caller) ->
             read(
+                caller,
                 call.getTime(),
                 null,
                 (read, ts) -> at(applied.lastCommitTs()).setOldest(store.minRetainedTs())));
     dispatcher.onCall(
         KindCase.KEEP,
-        threads,
-        call -> cursors.use(call.getKeep(), Pages.class, pages -> ResultProto.newBuilder()));
+        (call, caller) -> use(caller, call.getKeep(), pages -> ResultProto.newBuilder()));
     dispatcher.onCall(
         KindCase.NEXT,
-        threads,
-        call -> cursors.use(call.getNext(), Pages.class, pages -> pages.next(PAGE_ENTRIES)));
+        (call, caller) -> use(caller, call.getNext(), pages -> pages.next(PAGE_ENTRIES)));
+  }
+
+  private CompletableFuture<ResultProto> use(
+      Caller caller, long cursor, OpenForCallers.Use<Pages, ResultProto.Builder> use) {
+    return caller.read(threads, () -> cursors.use(caller, cursor, Pages.class, use).build());
   }
 
   /** Closes a cursor, if the handle belongs to a cursor. May block. */
-  void close(long handle) {
-    cursors.close(handle);
+  void close(Caller caller, long handle) {
+    cursors.close(caller, handle);
   }
 
   @Override
@@ -120,10 +131,27 @@ public final class ReadCalls implements AutoCloseable {
   }
 
   private CompletableFuture<ResultProto> read(
+      Caller caller,
       ReadProto read,
       byte @Nullable [] key,
       BiFunction<ReadProto, Long, ResultProto.Builder> reading) {
-    return find(read, key).thenApplyAsync(ts -> reading.apply(read, ts).build(), threads);
+    return find(read, key)
+        .thenCompose(
+            ts -> {
+              Deadline deadline =
+                  Dispatcher.deadline(
+                      Math.max(read.getTimeoutMillis(), LONGEST_WAIT_MILLIS), scheduler);
+              return caller.read(
+                  threads,
+                  () -> {
+                    if (deadline.hasPassed()) { // the client has asked another member by now
+                      throw new UnavailableException(
+                          "the read has waited too long behind the other reads of its client",
+                          null);
+                    }
+                    return reading.apply(read, ts).build();
+                  });
+            });
   }
 
   private CompletableFuture<Long> find(ReadProto read, byte @Nullable [] key) {
@@ -218,7 +246,7 @@ public final class ReadCalls implements AutoCloseable {
   }
 
   /* A client can go on without a handle, unless it has asked for nothing else. */
-  private ResultProto.Builder scan(ReadProto read, long ts) {
+  private ResultProto.Builder scan(Caller caller, ReadProto read, long ts) {
     KeyRange range = Protos.range(read.getKeys());
     Pages pages = new Pages(store.openCursor(range, ts, read.getReverse()));
     boolean isKept = false;
@@ -228,7 +256,7 @@ public final class ReadCalls implements AutoCloseable {
           pages.next(Math.min(read.getLimit(), PAGE_ENTRIES)).setTimestamp(ts);
       if (read.getPin() && (read.getLimit() == 0 || page.getMore())) {
         try {
-          page.setHandle(cursors.add(() -> pages));
+          page.setHandle(cursors.add(caller, () -> pages));
           isKept = true;
         } catch (OverloadedException e) {
           if (read.getLimit() == 0) {

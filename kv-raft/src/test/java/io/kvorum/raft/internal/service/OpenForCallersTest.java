@@ -7,43 +7,72 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.raft.internal.runtime.ManualClock;
-import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A caller that is gone leaves nothing open. */
+/** A caller that is gone leaves nothing open, and no caller reaches another's resources. */
 class OpenForCallersTest {
 
   private final ManualClock clock = new ManualClock();
+  private final Callers callers = new Callers((request, caller) -> new CompletableFuture<>());
+  private final Caller one = callers.accept(PeerIdentity.TRUSTED);
+  private final Caller other = callers.accept(PeerIdentity.TRUSTED);
+  private final AtomicInteger closed = new AtomicInteger();
+  private final OpenForCallers open =
+      new OpenForCallers(
+          new OpenForCallers.Limits("cursors", 64, 65), Runnable::run, clock.scheduler());
+
+  private long add(Caller caller) {
+    return open.add(caller, () -> closed::incrementAndGet);
+  }
+
+  private void isGone(Caller caller, long number) {
+    assertThatThrownBy(() -> open.use(caller, number, AutoCloseable.class, item -> item))
+        .isInstanceOf(InvalidArgumentException.class);
+  }
 
   @Test
   void whatNobodyUsesIsClosed() {
-    AtomicInteger closed = new AtomicInteger();
-    try (Scheduler scheduler = clock.scheduler();
-        OpenForCallers open = new OpenForCallers(scheduler, Duration.ofMinutes(1))) {
-      long number = open.add(() -> closed::incrementAndGet);
-      clock.advance(Duration.ofMinutes(1));
-      assertThat(closed).hasValue(0);
-      clock.advance(Duration.ofSeconds(10));
-      assertThat(closed).hasValue(1);
-      assertThatThrownBy(() -> open.use(number, AutoCloseable.class, item -> item))
-          .isInstanceOf(InvalidArgumentException.class);
-    }
+    long number = add(one);
+    clock.advance(Duration.ofMinutes(1));
+    assertThat(closed).hasValue(0);
+    clock.advance(Duration.ofSeconds(10));
+    assertThat(closed).hasValue(1);
+    isGone(one, number);
+    one.end();
+    open.close();
     assertThat(closed).hasValue(1);
   }
 
   @Test
-  void thereIsABound() {
-    AtomicInteger closed = new AtomicInteger();
-    try (Scheduler scheduler = clock.scheduler();
-        OpenForCallers open = new OpenForCallers(scheduler, Duration.ofHours(1))) {
-      for (int i = 0; i < 64; i++) {
-        assertThat(open.add(() -> closed::incrementAndGet)).isPositive();
-      }
-      assertThatThrownBy(() -> open.add(() -> closed::incrementAndGet))
-          .isInstanceOf(OverloadedException.class);
+  void thereIsABoundForEachCallerAndForAll() {
+    for (int i = 0; i < 64; i++) {
+      assertThat(add(one)).isPositive();
     }
-    assertThat(closed).hasValue(64);
+    assertThatThrownBy(() -> add(one))
+        .isInstanceOf(OverloadedException.class)
+        .hasMessageContaining("64 cursors open for this caller");
+    assertThat(add(other)).isPositive();
+    assertThatThrownBy(() -> add(other))
+        .isInstanceOf(OverloadedException.class)
+        .hasMessageContaining("65 cursors open for its callers");
+    open.close();
+    assertThat(closed).hasValue(65);
+  }
+
+  @Test
+  void aResourceBelongsToItsCallerAndEndsWithIt() {
+    long number = add(one);
+    isGone(other, number);
+    open.close(other, number);
+    other.end();
+    assertThat(closed).hasValue(0);
+    one.end();
+    assertThat(closed).hasValue(1);
+    isGone(one, add(one)); // opened while the connection ended
+    assertThat(closed).hasValue(2);
   }
 }
