@@ -2,9 +2,11 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.replica.Replica;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -44,6 +46,15 @@ record Census(List<Census.View> views, Set<String> told, Set<String> old) {
    * @param members the address of each, by name
    */
   record View(String group, long index, SortedMap<String, String> members) {
+
+    /** Empty if the replica's log names no members yet, or the replica was removed. */
+    static Optional<View> of(HostedReplica hosted) {
+      return hosted
+          .started()
+          .map(Replica::membership)
+          .filter(membership -> !hosted.isRemoved() && membership.index() >= 0)
+          .map(membership -> new View(hosted.name(), membership.index(), membership.addresses()));
+    }
 
     void addTo(Map<String, String> facts) {
       facts.put(

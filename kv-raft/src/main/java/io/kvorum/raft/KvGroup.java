@@ -6,21 +6,12 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccSnapshot;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
-import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.node.DeferredFork;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.node.Member;
-import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.Opened;
-import io.kvorum.raft.internal.node.RaftPort;
-import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
-import io.kvorum.raft.internal.raft.GroupLevel;
-import io.kvorum.raft.internal.read.TimestampSource;
-import io.kvorum.raft.internal.replica.Membership;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.replica.ReplicatedStoreView;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -29,7 +20,6 @@ import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
 import io.kvorum.store.ArgumentChecks;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
@@ -39,8 +29,6 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * This node's replica of a group that is not its first one; see {@link KvGroups}. When it fails,
@@ -48,56 +36,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvGroup {
 
-  private final String name;
-  private final @Nullable Replica running;
-  private final @Nullable Throwable notStarted;
+  private final HostedReplica hosted;
 
-  private KvGroup(String name, @Nullable Replica running, @Nullable Throwable notStarted) {
-    this.name = name;
-    this.running = running;
-    this.notStarted = notStarted;
+  KvGroup(HostedReplica hosted) {
+    this.hosted = hosted;
   }
 
   /** The operations of a replica. {@link KvNode} has those of its first group done here, too. */
   static KvGroup of(String name, Replica replica) {
-    return new KvGroup(name, replica, null);
-  }
-
-  /**
-   * Starts a replica beside the first one; when this throws, nothing is left open.
-   *
-   * @param shards as in {@link Replica#open}
-   */
-  static KvGroup start(
-      String name,
-      Host node,
-      Replica first,
-      RaftPort port,
-      NodeSettings settings,
-      Function<ReadProto.Scope, TimestampSource> shards)
-      throws IOException {
-    Opened opened = new Opened();
-    try {
-      GroupLevel.Limit limit = new GroupLevel.Limit.Follow(first.level());
-      DeferredFork.finish(settings, limit.level());
-      Replica replica =
-          Replica.open(node.forGroup(settings, opened), port::add, shards, limit, opened);
-      replica.start();
-      return of(name, replica);
-    } catch (IOException | RuntimeException | Error e) {
-      opened.undo(e);
-      throw e;
-    }
-  }
-
-  /** One that could not be started. */
-  static KvGroup failed(String name, Throwable why) {
-    return new KvGroup(name, null, why);
+    return new KvGroup(HostedReplica.of(name, replica));
   }
 
   /** The name of the group. */
   public String name() {
-    return name;
+    return hosted.name();
   }
 
   /**
@@ -110,7 +62,7 @@ public final class KvGroup {
 
   /** The id of the leader that this replica knows; empty while it knows none. */
   public Optional<String> leader() {
-    return running == null ? Optional.empty() : running.leader();
+    return hosted.leader();
   }
 
   /**
@@ -209,7 +161,7 @@ public final class KvGroup {
 
   /** The reason why this replica has stopped, or did not start; empty while it runs. */
   public Optional<Throwable> failure() {
-    return running == null ? Optional.ofNullable(notStarted) : running.state().serving().failure();
+    return hosted.failure();
   }
 
   /** As {@link KvNode#store}, for this group. */
@@ -220,8 +172,7 @@ public final class KvGroup {
 
   /** As {@link KvNode#isLeader}, for this group. */
   public boolean isLeader() {
-    Replica group = replica();
-    return !group.state().serving().isClosing() && group.server().isReadyLeader();
+    return hosted.isLeader();
   }
 
   /** As {@link KvNode#addMember}, for this group. */
@@ -308,28 +259,8 @@ public final class KvGroup {
         group.state().store().durablePosition().index());
   }
 
-  /** Whether the members of the group have removed this replica. */
-  boolean isRemoved() {
-    return running != null && running.isRemoved();
-  }
-
-  /** Why this replica has not caught up; empty if it has. */
-  Optional<String> behind() {
-    return failure()
-        .map(why -> "the replica has stopped: " + why.getMessage())
-        .or(() -> replica().caughtUp().behind());
-  }
-
-  /** The members in this replica's log; empty if it names none yet, or the replica was removed. */
-  Optional<Census.View> view() {
-    if (running == null || isRemoved()) {
-      return Optional.empty();
-    }
-    Membership membership = running.membership();
-    long index = membership.index();
-    return index < 0
-        ? Optional.empty()
-        : Optional.of(new Census.View(name, index, membership.addresses()));
+  HostedReplica hosted() {
+    return hosted;
   }
 
   private Replica serving() {
@@ -340,29 +271,7 @@ public final class KvGroup {
 
   /** Throws if it could not be started. */
   Replica replica() {
-    if (running == null) {
-      throw new StoreFailedException(
-          "group " + name + " could not be started on this node: " + notStarted, notStarted);
-    }
-    return running;
-  }
-
-  /**
-   * Ends the replica, and leaves its files. An interrupt of the calling thread does not reach it.
-   */
-  void close() {
-    Replica open = running;
-    if (open != null && open.state().serving().close()) {
-      boolean unused =
-          open.state()
-              .scheduler()
-              .call(
-                  "kvorum-" + name + "-close",
-                  () -> {
-                    open.close();
-                    return true;
-                  });
-    }
+    return hosted.replica();
   }
 
   private static String sha256(MvccSnapshot snapshot) {

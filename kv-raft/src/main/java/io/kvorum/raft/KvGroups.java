@@ -2,7 +2,6 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.DiskError;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
@@ -26,12 +25,12 @@ import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.hosting.HostedReplica;
+import io.kvorum.raft.internal.hosting.Replicas;
 import io.kvorum.raft.internal.node.GroupFolder;
 import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.node.Joining;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.RaftPort;
 import io.kvorum.raft.internal.node.RestoredDirectory;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
@@ -48,8 +47,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,10 +55,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -93,24 +87,21 @@ public final class KvGroups {
   private static final Logger LOG = LoggerFactory.getLogger(KvGroups.class);
 
   private final Host host;
-  private final RaftPort port;
   private final Replica first;
-
+  private final Replicas replicas;
   private final Sharding sharding;
   private final Placement placement;
   private final PlacementLoop loop;
   private final KvCluster cluster;
-  private final Object changes = new Object();
-  private final Object restoring = new Object(); // taken before changes
-  private final SortedMap<String, KvGroup> groups = new ConcurrentSkipListMap<>();
+  private final Object restoring = new Object(); // taken before a change of the replicas
+  private final Map<String, KvGroup> handles = new ConcurrentHashMap<>();
   private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
-  private boolean closed; // guarded by changes
 
-  KvGroups(Host host, RaftPort port, Replica first) {
+  KvGroups(Host host, Replica first) {
     this.host = host;
-    this.port = port;
     this.first = first;
-
+    this.replicas =
+        new Replicas(host, first, (name, scope) -> sharding().timestampsOf(name, scope));
     this.sharding =
         new Sharding(
             first,
@@ -124,7 +115,13 @@ public final class KvGroups {
             host.settings().requestTimeout());
     this.placement =
         new Placement(
-            host, first, port.first().links(), groups, sharding, this::takeUp, host.answerers());
+            host,
+            first,
+            first.seat().links(),
+            replicas.further(),
+            sharding,
+            view -> replicas.takeUp(view.group(), view.members()),
+            host.answerers());
     this.loop = new PlacementLoop(host, first, this, placement, sharding);
     this.cluster = new KvCluster(host, first, placement, sharding, loop);
     sharding.register(this::followCatalog);
@@ -139,16 +136,11 @@ public final class KvGroups {
 
   /** Starts those that the directory holds; one that fails says so itself. */
   void start() {
-    synchronized (changes) {
-      try {
-        DurableFiles.deleteTree(GroupFolder.scratch(host.directory()).path());
-        for (GroupFolder folder : GroupFolder.all(host.directory().root())) {
-          groups.put(folder.name(), startAgain(folder));
-        }
-      } catch (IOException e) {
-        throw new StoreFailedException("the groups cannot be listed: " + DiskError.reason(e), e);
-      }
-    }
+    replicas.restart();
+  }
+
+  Replicas replicas() {
+    return replicas;
   }
 
   /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
@@ -167,101 +159,35 @@ public final class KvGroups {
     return cluster;
   }
 
-  private boolean isMoving(String name) {
-    KvGroup group = groups.get(name);
-    return group != null && placement.isMoving(group);
-  }
-
   private Map<String, Throwable> failures() {
+    boolean isPlaced = host.settings().replicas() > 0; // then a removal is no failure
     Map<String, Throwable> failures = new HashMap<>();
-    groups.forEach((name, group) -> group.failure().ifPresent(why -> failures.put(name, why)));
-    if (host.settings().replicas() > 0) { // the loop removes replicas, which is no failure
-      failures
-          .keySet()
-          .removeIf(
-              name -> Optional.ofNullable(groups.get(name)).map(KvGroup::isRemoved).orElse(true));
+    for (HostedReplica hosted : replicas.further().values()) {
+      hosted
+          .failure()
+          .filter(why -> !(isPlaced && hosted.isRemoved()))
+          .ifPresent(why -> failures.put(hosted.name(), why));
     }
     return failures;
   }
 
   private Map<String, String> leaders() {
     Map<String, String> leaders = new HashMap<>();
-    for (String name : groups.keySet()) {
-      replica(name).flatMap(Replica::leader).ifPresent(leader -> leaders.put(name, leader));
+    for (String name : replicas.further().keySet()) {
+      replicas
+          .running(name)
+          .flatMap(Replica::leader)
+          .ifPresent(leader -> leaders.put(name, leader));
     }
     return leaders;
   }
 
-  private KvGroup startAgain(GroupFolder folder) {
-    try {
-      if (folder.isRecovered()) {
-        return start(folder, alone(folder));
-      }
-      Map<String, Member> members = folder.members();
-      if (members.isEmpty()) {
-        members = folder.joinedMembers(settings(folder, List.of(), List.of()));
-      }
-      if (members.isEmpty()) {
-        return start(folder, joining(folder));
-      }
-      members.put(host.id(), host.settings().self()); // it may listen elsewhere now
-      return start(folder, settings(folder, members.values(), List.of()));
-    } catch (IOException | RuntimeException e) {
-      return notStarted(folder, e);
-    }
-  }
-
-  private KvGroup notStarted(GroupFolder folder, Exception why) {
-    LOG.error("{}: group {} could not be started", host.id(), folder.name(), why);
-    return KvGroup.failed(folder.name(), why);
-  }
-
-  /* The group counts this node, which may have lost its directory. */
-  private void takeUp(Census.View view) {
-    GroupFolder folder = GroupFolder.of(host.directory(), view.group());
-    synchronized (changes) {
-      try {
-        if (!closed && !groups.containsKey(folder.name()) && !folder.wasUsed()) {
-          LOG.info("{}: group {} counts this node, and is started here", host.id(), folder.name());
-          groups.put(folder.name(), beginToJoin(folder, view));
-        }
-      } catch (IOException | RuntimeException e) {
-        groups.put(folder.name(), notStarted(folder, e));
-      }
-    }
-  }
-
-  /* With the current members; once the replica is a member, this sends no request. */
-  private NodeSettings joining(GroupFolder folder) {
-    List<String> nodes =
-        first.membership().all().entrySet().stream()
-            .filter(node -> !node.getKey().equals(host.id()))
-            .map(Map.Entry::getValue)
-            .toList();
-    if (nodes.isEmpty()) {
-      throw new UnavailableException("no other node could have group " + folder.name(), null);
-    }
-    return Joining.withMembers(settings(folder, List.of(), nodes));
-  }
-
-  /* As a recovery has left it; its log names the members that have joined since. */
-  private NodeSettings alone(GroupFolder folder) {
-    return settings(folder, List.of(host.settings().self()), List.of());
-  }
-
-  private NodeSettings settings(
-      GroupFolder folder, Collection<Member> members, List<String> toJoin) {
-    return host.settings().ofGroup(folder.name(), folder.path(), members, toJoin);
-  }
-
-  private KvGroup start(GroupFolder folder, NodeSettings settings) throws IOException {
-    String name = folder.name();
-    folder.endDeletion();
-    KvGroup group =
-        KvGroup.start(
-            name, host, first, port, settings, scope -> sharding.timestampsOf(name, scope));
-    group.replica().reportTo(first);
-    return group;
+  /* One handle for each start of a replica. */
+  private KvGroup handle(HostedReplica hosted) {
+    handles.keySet().retainAll(replicas.further().keySet());
+    return handles.compute(
+        hosted.name(),
+        (name, known) -> known != null && known.hosted() == hosted ? known : new KvGroup(hosted));
   }
 
   /**
@@ -301,28 +227,19 @@ public final class KvGroups {
               + ", they are "
               + members);
     }
-    GroupFolder folder = GroupFolder.of(host.directory(), name);
-    synchronized (changes) {
-      KvGroup known = groups.get(name);
-      if (known != null && known.failure().isEmpty()) {
-        checkMembers(known, folder, given.keySet());
-      }
-      return running(name, () -> begin(folder, members, given));
-    }
-  }
-
-  /* The caller may name the group's first members, or its current ones. */
-  private static void checkMembers(KvGroup group, GroupFolder folder, Set<String> given) {
-    Set<String> now = group.replica().membership().addresses().keySet();
-    try {
-      Set<String> atFirst = folder.members().keySet(); // a node that has joined does not know them
-      if (!given.equals(now) && !atFirst.isEmpty() && !given.equals(atFirst)) {
-        throw new GroupExistsException(
-            "group " + folder.name() + " is here with the members " + now);
-      }
-    } catch (IOException e) {
-      throw failed(folder.name(), e);
-    }
+    return handle(
+        replicas.exclusively(
+            () -> {
+              checkMayStart(name);
+              Optional<Census.View> existing =
+                  replicas.wouldStartEmpty(name)
+                      ? placement.existing(name, given.keySet())
+                      : Optional.empty();
+              return existing
+                  .filter(view -> !view.members().keySet().equals(given.keySet()))
+                  .map(view -> replicas.join(name, view.members()))
+                  .orElseGet(() -> replicas.found(name, members));
+            }));
   }
 
   /**
@@ -337,112 +254,32 @@ public final class KvGroups {
    */
   public KvGroup join(String name) {
     checkName(name);
-    GroupFolder folder = GroupFolder.of(host.directory(), name);
-    synchronized (changes) {
-      // A replica that was added while the group could not be reached does not ask to be taken in.
-      if (!closed && replica(name).filter(Replica::waitsToBeAdded).isPresent()) {
-        Optional<Census.View> view = placement.withoutSelf(name);
-        if (view.isPresent()) {
-          get(name).close();
-          groups.remove(name);
-          return running(name, () -> beginToJoin(folder, view.get()));
-        }
-      }
-      return running(name, () -> beginToJoin(folder));
-    }
+    return handle(
+        replicas.exclusively(
+            () -> {
+              checkMayStart(name);
+              // A replica that was added while the group could not be reached does not ask to be
+              // taken in.
+              if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
+                Optional<Census.View> view = placement.withoutSelf(name);
+                if (view.isPresent()) {
+                  replicas.unload(name);
+                  return replicas.join(name, view.get().members());
+                }
+              }
+              return replicas.join(name);
+            }));
+  }
+
+  private void checkMayStart(String name) {
+    replicas.checkOpen();
+    sharding.checkNotRetired(name);
   }
 
   /** Joins a group whose members are known. */
   void join(Census.View view) {
-    GroupFolder folder = GroupFolder.of(host.directory(), view.group());
-    synchronized (changes) {
-      KvGroup unused = running(view.group(), () -> beginToJoin(folder, view));
-    }
-  }
-
-  /* One that has failed is started again. */
-  private KvGroup running(String name, Supplier<KvGroup> start) {
-    if (closed) {
-      throw new UnavailableException("replica " + host.id() + " is closed", null);
-    }
-    sharding.checkNotRetired(name);
-    KvGroup known = groups.get(name);
-    if (known != null && known.failure().isEmpty()) {
-      return known;
-    } else if (known != null) {
-      known.close();
-    }
-    KvGroup started =
-        host.scheduler()
-            .call("kvorum-" + host.id() + "-group", () -> startRecovered(name).orElseGet(start));
-    groups.put(name, started);
-    return started;
-  }
-
-  private Optional<KvGroup> startRecovered(String name) {
-    GroupFolder folder = GroupFolder.of(host.directory(), name);
-    try {
-      return folder.isRecovered()
-          ? Optional.of(startWithNode(folder, alone(folder), folder::beginToJoin))
-          : Optional.empty();
-    } catch (IOException e) {
-      throw failed(name, e);
-    }
-  }
-
-  private KvGroup begin(GroupFolder folder, String members, Map<String, Member> given) {
-    try {
-      folder.endDeletion();
-      Optional<Census.View> existing =
-          folder.hasTakenPart()
-              ? Optional.empty()
-              : placement.existing(folder.name(), given.keySet());
-      if (existing.isPresent() && !existing.get().members().keySet().equals(given.keySet())) {
-        return beginToJoin(folder, existing.get());
-      }
-    } catch (IOException e) {
-      throw failed(folder.name(), e);
-    }
-    return startWithNode(
-        folder, settings(folder, given.values(), List.of()), () -> folder.begin(members));
-  }
-
-  private KvGroup beginToJoin(GroupFolder folder) {
-    return startWithNode(folder, joining(folder), folder::beginToJoin);
-  }
-
-  private KvGroup beginToJoin(GroupFolder folder, Census.View view) {
-    Map<String, Member> members = new TreeMap<>();
-    view.members().forEach((id, address) -> members.put(id, Member.of(id, address)));
-    members.put(host.id(), host.settings().self());
-    List<String> addresses = List.copyOf(view.members().values());
-    return startWithNode(
-        folder, settings(folder, members.values(), addresses), folder::beginToJoin);
-  }
-
-  private interface Note {
-    void write() throws IOException;
-  }
-
-  /* The note last: a group that was not started does not start with the node, either. */
-  private KvGroup startWithNode(GroupFolder folder, NodeSettings settings, Note note) {
-    try {
-      KvGroup started = start(folder, settings);
-      try {
-        note.write();
-      } catch (IOException | RuntimeException e) {
-        started.close();
-        throw e;
-      }
-      return started;
-    } catch (IOException e) {
-      throw failed(folder.name(), e);
-    }
-  }
-
-  private static KvException failed(String name, IOException e) {
-    return new StoreFailedException(
-        "the directory of group " + name + " cannot be used: " + DiskError.reason(e), e);
+    checkMayStart(view.group());
+    HostedReplica unused = replicas.join(view.group(), view.members());
   }
 
   /**
@@ -452,12 +289,7 @@ public final class KvGroups {
    */
   public KvGroup get(String name) {
     checkName(name);
-    KvGroup group = groups.get(name);
-    if (group == null) {
-      throw new UnknownGroupException(
-          "replica " + host.id() + " hosts no group " + name + ", but " + groups.keySet());
-    }
-    return group;
+    return handle(replicas.get(name));
   }
 
   private MvccStore openSmall(Path folder) {
@@ -467,17 +299,13 @@ public final class KvGroups {
         folder, mode == null ? options : options.withFsmSyncMode(mode), host.cache().lean());
   }
 
-  /* Empty if it has none that works. */
-  private Optional<Replica> replica(String name) {
-    KvGroup group = groups.get(name);
-    return group == null || group.failure().isPresent()
-        ? Optional.empty()
-        : Optional.of(group.replica());
-  }
-
   /* Empty also while the replica comes or goes. */
   private Optional<Replica> answering(String name) {
-    return replica(name).filter(own -> !own.getsData() && !isMoving(name));
+    return replicas
+        .find(name)
+        .filter(hosted -> !placement.isMoving(hosted))
+        .flatMap(HostedReplica::running)
+        .filter(own -> !own.getsData());
   }
 
   private RemoteGroup elsewhere(String name) {
@@ -489,7 +317,7 @@ public final class KvGroups {
             host.threads(),
             host.blobs(),
             first.watches(),
-            port.first().links(),
+            first.seat().links(),
             first.membership()::all,
             null,
             first.state().clock()::millis,
@@ -509,15 +337,17 @@ public final class KvGroups {
     }
     checkName(name);
     sharding.checkNotRetired(name);
-    if (!groups.containsKey(name) && !sharding.isAnswered(name)) {
+    if (replicas.find(name).isEmpty() && !sharding.isAnswered(name)) {
       throw new UnknownGroupException(
-          "no node answers for group " + name + "; this one hosts " + groups.keySet());
+          "no node answers for group " + name + "; this one hosts " + replicas.further().keySet());
     }
   }
 
   /** All groups of this node but the first, by name. */
   public SortedMap<String, KvGroup> all() {
-    return new TreeMap<>(groups);
+    SortedMap<String, KvGroup> all = new TreeMap<>();
+    replicas.further().forEach((name, hosted) -> all.put(name, handle(hosted)));
+    return all;
   }
 
   /**
@@ -533,20 +363,26 @@ public final class KvGroups {
    * @throws UnavailableException if the routes cannot be read now
    */
   public void remove(String name, boolean deleteData) {
-    synchronized (changes) {
-      KvGroup group = get(name);
-      if (!group.isRemoved() && sharding.isRouted(name)) {
-        throw new InvalidArgumentException(
-            "group " + name + " has routes: it holds a part of the sharded store");
-      }
-      if (host.settings().replicas() > 0
-          && !group.isRemoved()
-          && sharding.knownPlacement().wants(name, host.id())) {
-        throw new InvalidArgumentException(
-            "the cluster has placed group " + name + " on this node: drain the node instead");
-      }
-      drop(group, deleteData);
-    }
+    checkName(name);
+    replicas.runExclusively(
+        () -> {
+          HostedReplica group = replicas.get(name);
+          if (!group.isRemoved() && sharding.isRouted(name)) {
+            throw new InvalidArgumentException(
+                "group " + name + " has routes: it holds a part of the sharded store");
+          }
+          if (host.settings().replicas() > 0
+              && !group.isRemoved()
+              && sharding.knownPlacement().wants(name, host.id())) {
+            throw new InvalidArgumentException(
+                "the cluster has placed group " + name + " on this node: drain the node instead");
+          }
+          if (deleteData) {
+            replicas.delete(name);
+          } else {
+            replicas.stop(name);
+          }
+        });
   }
 
   /**
@@ -601,7 +437,7 @@ public final class KvGroups {
       try {
         return restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));
       } catch (IOException e) {
-        throw failed(name, e);
+        throw Replicas.unusable(name, e);
       }
     }
   }
@@ -613,7 +449,7 @@ public final class KvGroups {
     try {
       Commit last =
           RestoredDirectory.fillInCluster(
-              alone(new GroupFolder(name, scratch.path())),
+              replicas.alone(new GroupFolder(name, scratch.path())),
               host.blobs().store(),
               source,
               sharding.forks().forkedAt(name),
@@ -622,12 +458,8 @@ public final class KvGroups {
         checkLost(name);
       }
       cluster.placeAlone(name);
-      synchronized (changes) {
-        first.state().serving().check();
-        Optional.ofNullable(groups.get(name)).ifPresent(old -> drop(old, false));
-        GroupFolder.of(host.directory(), name).replaceBy(scratch, host.scheduler());
-        KvGroup unused = join(name); // it starts alone, as after a recovery
-      }
+      first.state().serving().check();
+      HostedReplica unused = replicas.replace(name, scratch);
       return last;
     } finally {
       DurableFiles.deleteTree(scratch.path());
@@ -636,13 +468,14 @@ public final class KvGroups {
 
   private void checkRestored(String name, StoreReader restored) {
     sharding.forks().checkRanges(name, restored);
-    synchronized (changes) { // or the replica could close meanwhile
-      first.state().serving().check();
-      KvGroup old = groups.get(name);
-      if (old != null && !isNamesake(old)) {
-        GroupForks.checkOrigin(name, Lineage.of(restored), lineage(old));
-      }
-    }
+    replicas.runExclusively( // or the replica could close meanwhile
+        () -> {
+          first.state().serving().check();
+          replicas
+              .find(name)
+              .filter(old -> !isNamesake(old))
+              .ifPresent(old -> GroupForks.checkOrigin(name, Lineage.of(restored), old.lineage()));
+        });
   }
 
   private void checkLost(String name) {
@@ -654,10 +487,10 @@ public final class KvGroups {
 
   private void followCatalog() {
     GroupForks forks = sharding.forks();
-    for (KvGroup group : groups.values()) {
+    for (HostedReplica group : replicas.further().values()) {
       String name = group.name();
       try {
-        Lineage lineage = lineage(group);
+        Lineage lineage = group.lineage();
         if ((sharding.isRetired(name) || forks.isOutdated(name, lineage)) && !isNamesake(group)) {
           endOld(group, sharding.isRetired(name));
         } else if (group.failure().isEmpty()) {
@@ -671,34 +504,26 @@ public final class KvGroups {
     }
   }
 
-  private void endOld(KvGroup group, boolean isRetired) {
-    synchronized (changes) {
-      if (closed || !groups.containsValue(group)) {
-        return;
-      } else if (isRetired) {
-        LOG.info("{}: group {} is retired, and is deleted here", host.id(), group.name());
-        drop(group, true);
-      } else {
-        LOG.warn(
-            "{}: group {} was recovered or restored; its old replica is set aside",
-            host.id(),
-            group.name());
-        setAside(group);
-      }
-    }
-  }
-
-  private void setAside(KvGroup group) {
-    drop(group, false);
-    try {
-      GroupFolder.of(host.directory(), group.name()).setAside(host.scheduler());
-    } catch (IOException e) {
-      throw failed(group.name(), e);
-    }
+  private void endOld(HostedReplica group, boolean isRetired) {
+    replicas.runExclusively(
+        () -> {
+          if (replicas.isClosed() || !replicas.further().containsValue(group)) {
+            return;
+          } else if (isRetired) {
+            LOG.info("{}: group {} is retired, and is deleted here", host.id(), group.name());
+            replicas.delete(group.name());
+          } else {
+            LOG.warn(
+                "{}: group {} was recovered or restored; its old replica is set aside",
+                host.id(),
+                group.name());
+            replicas.setAside(group.name());
+          }
+        });
   }
 
   /* Release 0.2 let other nodes make a second group of the name, which was never told of routes. */
-  private static boolean isNamesake(KvGroup group) {
+  private static boolean isNamesake(HostedReplica group) {
     return group.failure().isEmpty()
         && group.replica().hasTakenPart()
         && StateReads.twoPhases(group.replica().state().store()).holdingsTs() == 0;
@@ -706,40 +531,16 @@ public final class KvGroups {
 
   /** Deletes a replica that its group does not count any more. One of an older history is kept. */
   void discard(String name) {
-    synchronized (changes) {
-      if (closed) {
-        return;
-      }
-      KvGroup group = get(name);
-      if (sharding.forks().isOutdated(name, lineage(group))) {
-        setAside(group);
-      } else {
-        drop(group, true);
-      }
-    }
-  }
-
-  /* Empty if its store cannot be read. A replica that has failed keeps its files open. */
-  private static Lineage lineage(KvGroup group) {
-    try {
-      return Lineage.of(group.replica().state().store());
-    } catch (KvException e) {
-      return new Lineage(List.of());
-    }
-  }
-
-  private void drop(KvGroup group, boolean deleteData) {
-    GroupFolder folder = GroupFolder.of(host.directory(), group.name());
-    try {
-      folder.end();
-      group.close();
-      groups.remove(group.name());
-      if (deleteData) {
-        folder.delete();
-      }
-    } catch (IOException e) {
-      throw failed(group.name(), e);
-    }
+    replicas.runExclusively(
+        () -> {
+          if (replicas.isClosed()) {
+            return;
+          } else if (sharding.forks().isOutdated(name, replicas.get(name).lineage())) {
+            replicas.setAside(name);
+          } else {
+            replicas.delete(name);
+          }
+        });
   }
 
   /**
@@ -922,7 +723,11 @@ public final class KvGroups {
   /** The groups as a new backup sees them. */
   KeptGroups kept() {
     return new KeptGroups(
-        first, this::answering, groups.keySet(), sharding, host.settings().requestTimeout());
+        first,
+        this::answering,
+        replicas.further().keySet(),
+        sharding,
+        host.settings().requestTimeout());
   }
 
   /** Finds timestamps for clients: of all groups, or of the first one as one of them. */
@@ -934,35 +739,13 @@ public final class KvGroups {
 
   /** Ends all of them at once, and takes no more. */
   void close() {
-
     keptBackups.forEach(GroupsBackup::close);
     sharding.close();
-    synchronized (changes) {
-      closed = true;
-      loop.close();
-      List<CompletableFuture<Void>> ends = new ArrayList<>();
-      for (KvGroup group : groups.values()) {
-        ends.add(end(group));
-      }
-      CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new)).join();
-    }
-  }
-
-  private CompletableFuture<Void> end(KvGroup group) {
-    CompletableFuture<Void> end = new CompletableFuture<>();
-    host.scheduler()
-        .start(
-            "kvorum-" + host.id() + "-close",
-            () -> {
-              try {
-                group.close();
-              } catch (RuntimeException | Error e) {
-                LOG.warn("{}: group {} was not closed", host.id(), group.name(), e);
-              } finally {
-                end.complete(null);
-              }
-            });
-    return end;
+    replicas.runExclusively(
+        () -> {
+          loop.close();
+          replicas.close();
+        });
   }
 
   static void checkName(String name) {

@@ -110,7 +110,7 @@ public final class KvNode implements AutoCloseable {
             opened);
     AutoCloseable unused = opened.add(this::finishCallbacks);
     this.first = KvGroup.of(host.settings().cluster(), group);
-    this.groups = new KvGroups(host, group.seat().port(), group);
+    this.groups = new KvGroups(host, group);
     RouteCalls.register(group.dispatcher(), groups, host.threads().users(), scheduler);
     LOG.info(
         "{}: started at {}, with its data in {}",

@@ -5,6 +5,7 @@ import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.health.FurtherGroups;
+import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
@@ -46,7 +47,7 @@ final class Placement implements FurtherGroups {
   private final Host host;
   private final Replica first;
   private final PeerLinks links;
-  private final Map<String, KvGroup> groups;
+  private final Map<String, HostedReplica> groups;
   private final Sharding sharding;
   private final Consumer<Census.View> takeUp;
   private final Executor threads;
@@ -69,7 +70,7 @@ final class Placement implements FurtherGroups {
       Host host,
       Replica first,
       PeerLinks links,
-      Map<String, KvGroup> groups,
+      Map<String, HostedReplica> groups,
       Sharding sharding,
       Consumer<Census.View> takeUp,
       Executor threads) {
@@ -104,7 +105,7 @@ final class Placement implements FurtherGroups {
     Map<String, String> facts = new HashMap<>();
     if (isStarted) {
       facts.put(Census.CLUSTER, host.settings().cluster());
-      groups.values().forEach(group -> group.view().ifPresent(view -> view.addTo(facts)));
+      groups.values().forEach(group -> Census.View.of(group).ifPresent(view -> view.addTo(facts)));
       groups.values().forEach(group -> Survey.addState(facts, group));
       moving.stream()
           .filter(groups::containsKey)
@@ -128,7 +129,7 @@ final class Placement implements FurtherGroups {
   }
 
   /** Whether a replica is on its way to this node or away from it; the others serve meanwhile. */
-  boolean isMoving(KvGroup group) {
+  boolean isMoving(HostedReplica group) {
     return moving.contains(group.name()) && !group.leader().equals(Optional.of(host.id()));
   }
 

@@ -6,6 +6,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.placement.Layout;
 import io.kvorum.raft.internal.placement.LeaderMoves;
@@ -171,7 +172,8 @@ final class PlacementLoop {
         || known.groups().keySet().stream().allMatch(name -> isInStep(known, name))) {
       return;
     }
-    Map<String, KvGroup> before = groups.all(); // the catalog says nothing about later ones
+    Map<String, HostedReplica> before =
+        Map.copyOf(groups.replicas().further()); // the catalog says nothing about later ones
     PlacementCatalog catalog = sharding.placement(host.scheduler().deadline(STEP));
     Survey survey = placement.survey(catalog);
     catalog
@@ -179,7 +181,7 @@ final class PlacementLoop {
         .forEach(
             (name, placed) -> {
               if (!closed
-                  && Objects.equals(before.get(name), groups.all().get(name))
+                  && Objects.equals(before.get(name), groups.replicas().further().get(name))
                   && !isInStep(catalog, name)) {
                 attempt(
                     "placing group " + name + " on " + host.id(),
@@ -190,7 +192,7 @@ final class PlacementLoop {
 
   /* A replica that has failed for another reason than its removal is left to the operator. */
   private boolean isInStep(PlacementCatalog catalog, String name) {
-    KvGroup own = groups.all().get(name);
+    HostedReplica own = groups.replicas().further().get(name);
     if (!catalog.wants(name, host.id())) {
       // During a pause the operator may change members by hand, so the catalog says too little.
       return own == null || catalog.content().getPaused();
@@ -199,7 +201,7 @@ final class PlacementLoop {
   }
 
   /* The group is to take this node in, whose copy still counts itself as a member. */
-  private boolean isOutdated(PlacementCatalog catalog, String name, KvGroup own) {
+  private boolean isOutdated(PlacementCatalog catalog, String name, HostedReplica own) {
     PlacementProto.Group placed = catalog.groups().get(name);
     return placed != null
         && placed.getIncoming().equals(host.id())
@@ -217,7 +219,7 @@ final class PlacementLoop {
 
   private void follow(String name, PlacementProto.Group placed, Survey survey) {
     Layout.Group group = survey.group(name);
-    KvGroup own = groups.all().get(name);
+    HostedReplica own = groups.replicas().further().get(name);
     if (own != null) {
       // One that has caught up is a member, whatever replicas of an older history tell.
       if (own.behind().isPresent()

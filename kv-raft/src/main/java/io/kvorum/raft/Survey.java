@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
+import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.placement.Layout;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
@@ -67,7 +68,7 @@ final class Survey {
         });
   }
 
-  static void addState(Map<String, String> facts, KvGroup group) {
+  static void addState(Map<String, String> facts, HostedReplica group) {
     if (group.behind().isEmpty()) {
       facts.put(STATE + group.name(), group.isLeader() ? LEADS : "follows");
     }

@@ -598,10 +598,24 @@ public final class Replica {
     }
   }
 
-  /**
-   * Whether it still gets the data that the group had without it, because it joins or has lost its
-   * directory. Only the others can answer for the group until then.
-   */
+  /** The state of this replica in its group. Never blocks. */
+  public ReplicaStatus status() {
+    Optional<Throwable> failure = state.serving().failure();
+    if (failure.isPresent()) {
+      return Removal.is(failure.get()) ? ReplicaStatus.REMOVED : ReplicaStatus.FAILED;
+    } else if (state.serving().isClosing()) {
+      return ReplicaStatus.CLOSED;
+    } else if (getsData()) {
+      return ReplicaStatus.JOINING;
+    } else if (!hasTakenPart() && !server.isElected()) {
+      return ReplicaStatus.FOUNDING;
+    }
+    return server.voters().current().contains(server.self())
+        ? ReplicaStatus.VOTER
+        : ReplicaStatus.LEARNER;
+  }
+
+  /** Whether the replica is {@link ReplicaStatus#JOINING}, or was when it stopped. */
   public boolean getsData() {
     boolean joins = !host.settings().join().isEmpty() && !host.directory().identity().remembers();
     return (joins || eligibility.isLearning()) && !server.isElected();
@@ -615,11 +629,6 @@ public final class Replica {
   /** Whether it has never taken part, and does not ask to be taken in. */
   public boolean waitsToBeAdded() {
     return host.settings().join().isEmpty() && !host.directory().identity().remembers();
-  }
-
-  /** Whether the members have removed this replica. */
-  public boolean isRemoved() {
-    return state.serving().failure().filter(Removal::is).isPresent();
   }
 
   public ReplicaState state() {
