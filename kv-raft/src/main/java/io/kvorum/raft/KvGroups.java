@@ -42,7 +42,6 @@ import io.kvorum.raft.internal.shard.GroupForks;
 import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DurableFiles;
-import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -295,8 +294,9 @@ public final class KvGroups {
   private MvccStore openSmall(Path folder) {
     SyncMode mode = host.settings().storeOptions().fsmSyncMode();
     StoreOptions options = StoreOptions.defaults();
-    return RocksMvccStore.open(
-        folder, mode == null ? options : options.withFsmSyncMode(mode), host.cache().lean());
+    return host.stores()
+        .lean()
+        .open(folder, mode == null ? options : options.withFsmSyncMode(mode));
   }
 
   /* Empty also while the replica comes or goes. */

@@ -70,6 +70,15 @@ public final class StoredLog {
     }
   }
 
+  /** All entries, the oldest first. */
+  public static List<LogEntryProto> entries(Path directory) throws IOException {
+    List<LogEntryProto> all = new ArrayList<>();
+    for (Segment segment : Segment.in(directory)) {
+      all.addAll(entries(segment));
+    }
+    return all;
+  }
+
   /* The package shows the format. Behind the last record there may be zeros. */
   private static List<LogEntryProto> entries(Segment segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment.file());

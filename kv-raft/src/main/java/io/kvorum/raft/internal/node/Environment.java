@@ -13,12 +13,10 @@ import io.kvorum.raft.internal.rpc.RpcServer;
 import io.kvorum.raft.internal.service.Callers;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.Transport;
-import io.kvorum.store.rocks.db.BlockCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a node runs on, beside its scheduler: Raft, the network and the stores. In production that
@@ -55,6 +53,17 @@ public interface Environment {
     void close() throws IOException;
   }
 
+  /** Opens stores that share one cache. To be closed after them. */
+  interface Stores extends AutoCloseable {
+    CheckpointableStore open(Path directory, StoreOptions options);
+
+    /** The same cache for a store that is idle as a rule. Needs no closing. */
+    Stores lean();
+
+    @Override
+    void close();
+  }
+
   /** Where the messages go that reach a port. */
   record Inbox(Gates gates, GroupCalls calls, Callers callers) {}
 
@@ -76,10 +85,9 @@ public interface Environment {
   /** Listens for a node that has no group yet. Raft's messages get no answer. */
   Listening listen(NodeSettings settings, GroupCalls calls, RpcServer.Handler requests);
 
-  /**
-   * Opens the store in a directory.
-   *
-   * @param cache null for one of its own
-   */
-  CheckpointableStore store(Path directory, StoreOptions options, @Nullable BlockCache cache);
+  /** Opens a store that shares nothing with others. */
+  CheckpointableStore store(Path directory, StoreOptions options);
+
+  /** For the replicated stores of a node, which share the memory budget of these options. */
+  Stores stores(StoreOptions options);
 }

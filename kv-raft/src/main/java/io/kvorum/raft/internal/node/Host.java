@@ -10,14 +10,13 @@ import io.kvorum.raft.internal.disk.Scrubber;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.DiskReserve;
-import io.kvorum.store.rocks.db.BlockCache;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 
 /**
  * The node context: all resources that the groups of a node share, except the port.
  *
- * @param cache the memory that the replicated stores share
+ * @param stores opens the replicated stores, which share their memory
  * @param privateStore the key space of this replica alone
  * @param scheduler for all timers
  * @param threads run asynchronous calls, and the callbacks of users' futures
@@ -31,7 +30,7 @@ public record Host(
     NodeSettings settings,
     NodeMemory memory,
     DataDirectory directory,
-    BlockCache cache,
+    Environment.Stores stores,
     CheckpointableStore privateStore,
     Scheduler scheduler,
     CallThreads threads,
@@ -50,8 +49,11 @@ public record Host(
   public static Host open(NodeSettings settings, NodeMemory memory, Opened opened) {
     String id = settings.self().id();
     DataDirectory directory = opened.add(DataDirectory.open(settings));
-    BlockCache cache =
-        opened.add(BlockCache.of(settings.storeOptions().withMemoryBudget(memory.store())));
+    Environment.Stores stores =
+        opened.add(
+            settings
+                .environment()
+                .stores(settings.storeOptions().withMemoryBudget(memory.store())));
     CheckpointableStore privateStore =
         opened.add(
             settings
@@ -63,8 +65,7 @@ public record Host(
                         // The direct family always fsyncs, and no other family writes to this
                         // store.
                         .withFsmSyncMode(SyncMode.SYNC)
-                        .withMemoryBudget(memory.local()),
-                    null));
+                        .withMemoryBudget(memory.local())));
     Scheduler scheduler = opened.add(settings.scheduler().open(id));
     DiskReserve reserve =
         new DiskReserve(id, settings.diskReserveBytes(), settings.freeBytes(), scheduler);
@@ -91,7 +92,7 @@ public record Host(
         settings,
         memory,
         directory,
-        cache,
+        stores,
         privateStore,
         scheduler,
         new CallThreads(id, scheduler),
@@ -112,7 +113,7 @@ public record Host(
         ofGroup,
         memory,
         itsDirectory,
-        cache.lean(),
+        stores.lean(),
         privateStore,
         opened.add(scheduler.share()),
         threads,

@@ -70,6 +70,6 @@ public record StoppedReplica(
   /** Opens the replicated store in such a directory; it fsyncs every write. */
   public static CheckpointableStore openStore(Path dir, Environment environment) {
     return environment.store(
-        dir.resolve("store"), StoreOptions.defaults().withFsmSyncMode(SyncMode.SYNC), null);
+        dir.resolve("store"), StoreOptions.defaults().withFsmSyncMode(SyncMode.SYNC));
   }
 }

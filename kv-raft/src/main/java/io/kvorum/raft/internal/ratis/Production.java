@@ -26,7 +26,6 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
-import org.jspecify.annotations.Nullable;
 
 /** Ratis, gRPC and RocksDB. */
 public final class Production implements Environment {
@@ -48,11 +47,30 @@ public final class Production implements Environment {
   }
 
   @Override
-  public CheckpointableStore store(
-      Path directory, StoreOptions options, @Nullable BlockCache cache) {
-    return cache == null
-        ? RocksMvccStore.open(directory, options)
-        : RocksMvccStore.open(directory, options, cache);
+  public CheckpointableStore store(Path directory, StoreOptions options) {
+    return RocksMvccStore.open(directory, options);
+  }
+
+  @Override
+  public Stores stores(StoreOptions options) {
+    return new RocksStores(BlockCache.of(options));
+  }
+
+  private record RocksStores(BlockCache cache) implements Stores {
+    @Override
+    public CheckpointableStore open(Path directory, StoreOptions options) {
+      return RocksMvccStore.open(directory, options, cache);
+    }
+
+    @Override
+    public Stores lean() {
+      return new RocksStores(cache.lean());
+    }
+
+    @Override
+    public void close() {
+      cache.close();
+    }
   }
 
   @Override

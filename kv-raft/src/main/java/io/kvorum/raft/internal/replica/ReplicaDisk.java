@@ -70,7 +70,7 @@ record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
         host.reserve(),
         host.directory().log(host.settings()).resolveSibling("repair"),
         other -> new RemoteReplica(other, seat.links(), host.scheduler()).checkpoint(),
-        directory -> RocksMvccStore.open(directory, options, host.cache()),
+        directory -> (RocksMvccStore) host.stores().open(directory, options),
         host.scheduler());
   }
 

@@ -48,12 +48,10 @@ public record ReplicaState(
     NodeSettings settings = host.settings();
     CheckpointableStore store =
         opened.add(
-            settings
-                .environment()
-                .store(
+            host.stores()
+                .open(
                     host.directory().store(),
-                    settings.storeOptions().withMemoryBudget(host.memory().store()),
-                    host.cache()));
+                    settings.storeOptions().withMemoryBudget(host.memory().store())));
     ReplicaIdentity identity = host.directory().identity();
     identity.noteHistory(store);
     Path logDir = host.directory().log(settings);

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.kvorum.testkit.simulation.kernel.Kernel;
+import io.kvorum.testkit.simulation.kernel.SimProcess;
+import io.kvorum.testkit.simulation.world.SimNetwork;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The faults that may overlap in any way, also at a majority. Each one ends by itself, or at {@link
+ * #endAll}.
+ */
+final class Faults {
+
+  private record Kind(String name, int weight, Function<Machine, Runnable> strike) {}
+
+  private final Kernel kernel = Kernel.current();
+  private final Random random = kernel.random();
+  private final Deployment deployment;
+  private final Supplier<List<String>> clients;
+  private final List<Kind> kinds = new ArrayList<>();
+  private final List<Runnable> ends = new ArrayList<>();
+  private boolean hasWrongClock;
+
+  /**
+   * Draws the kinds of this seed. A seed with few kinds strikes each of them often.
+   *
+   * @param clients the names of their machines
+   */
+  Faults(Deployment deployment, Supplier<List<String>> clients) {
+    this.deployment = deployment;
+    this.clients = clients;
+    SimNetwork network = deployment.network;
+    for (Kind kind :
+        List.of(
+            new Kind("crash", 3, machine -> down(machine, () -> machine.crash(false))),
+            new Kind("power loss", 2, machine -> down(machine, () -> machine.crash(true))),
+            new Kind(
+                "restart",
+                2,
+                machine ->
+                    down(
+                        machine,
+                        () -> {
+                          var unused = machine.stop();
+                        })),
+            new Kind("pause", 2, this::pause),
+            new Kind("isolation", 2, machine -> cut(machine, others(machine), true, true)),
+            new Kind("nothing reaches", 2, machine -> cut(machine, others(machine), true, false)),
+            new Kind("nothing leaves", 1, machine -> cut(machine, others(machine), false, true)),
+            new Kind(
+                "one-way cut",
+                2,
+                machine -> cut(machine, List.of(deployment.any().name), false, true)),
+            new Kind(
+                "late messages",
+                1,
+                machine ->
+                    network.delay(machine.name, MILLISECONDS.toNanos(1L << random.nextInt(3, 11)))),
+            new Kind(
+                "lost and repeated messages",
+                1,
+                machine -> network.garble(machine.name, random.nextInt(5, 40))),
+            new Kind("reset connections", 2, this::reset),
+            new Kind("stalled disk", 1, this::stallDisk),
+            new Kind("wrong clock", 1, this::shiftClock))) {
+      kernel.expect("fault: " + kind.name);
+      if (kinds.isEmpty() || random.nextInt(3) > 0) {
+        kinds.addAll(Collections.nCopies(kind.weight, kind));
+      }
+    }
+  }
+
+  /** Begins one fault. Half of them meet a leader. */
+  void strike() {
+    Kind kind = kinds.get(random.nextInt(kinds.size()));
+    List<Machine> leaders = deployment.machines.stream().filter(Faults::leads).toList();
+    Machine machine =
+        leaders.isEmpty() || random.nextBoolean()
+            ? deployment.any()
+            : leaders.get(random.nextInt(leaders.size()));
+    long millis = random.nextInt(100, List.of(1_000, 3_000, 3_000, 12_000).get(random.nextInt(4)));
+    kernel.note("FAULT " + kind.name + ": " + machine + ", for " + millis + " ms");
+    kernel.count("fault: " + kind.name);
+
+    Runnable end = kind.strike.apply(machine);
+    Runnable once =
+        () -> {
+          kernel.note("END of " + kind.name + ": " + machine);
+          end.run();
+        };
+    ends.add(once);
+    SimProcess.current()
+        .later(
+            MILLISECONDS.toNanos(millis),
+            () -> {
+              if (ends.remove(once)) {
+                once.run();
+              }
+            });
+  }
+
+  /** Ends the faults that last. */
+  void endAll() {
+    while (!ends.isEmpty()) {
+      ends.remove(0).run();
+    }
+  }
+
+  private static boolean leads(Machine machine) {
+    Machine.Life life = machine.life();
+    return life != null && life.host.leadsAGroup();
+  }
+
+  private static Runnable down(Machine machine, Runnable how) {
+    how.run();
+    return machine::start;
+  }
+
+  private Runnable pause(Machine machine) {
+    Machine.Life life = machine.life();
+    if (life == null) {
+      return () -> {};
+    }
+    life.process.pause();
+    return life.process::resume;
+  }
+
+  private List<String> others(Machine machine) {
+    List<String> others = new ArrayList<>(random.nextBoolean() ? clients.get() : List.of());
+    deployment.machines.stream()
+        .filter(other -> !other.equals(machine))
+        .forEach(other -> others.add(other.name));
+    return others;
+  }
+
+  private Runnable cut(Machine machine, List<String> others, boolean inward, boolean outward) {
+    List<Runnable> mends = new ArrayList<>();
+    for (String other : others) {
+      if (inward) {
+        mends.add(deployment.network.cut(other, machine.name));
+      }
+      if (outward && !other.equals(machine.name)) {
+        mends.add(deployment.network.cut(machine.name, other));
+      }
+    }
+    return () -> mends.forEach(Runnable::run);
+  }
+
+  private Runnable reset(Machine machine) {
+    deployment.network.reset(machine.name);
+    return () -> {};
+  }
+
+  private Runnable stallDisk(Machine machine) {
+    Machine.Life life = machine.life();
+    if (life != null) {
+      life.host.stallDisk(MILLISECONDS.toNanos(random.nextInt(100, 5_000)));
+    }
+    return () -> {};
+  }
+
+  /* The guarantees hold while a majority of the clocks is right. */
+  private Runnable shiftClock(Machine machine) {
+    if (hasWrongClock) {
+      return () -> {};
+    }
+    hasWrongClock = true;
+    long millis = (random.nextBoolean() ? 1L : -1L) << random.nextInt(8, 22);
+    machine.shiftClock(millis);
+    return () -> {
+      machine.shiftClock(-millis);
+      hasWrongClock = false;
+    };
+  }
+}

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.Routes;
+import io.kvorum.raft.ClusterStatus;
+import io.kvorum.raft.KvGroup;
+import io.kvorum.raft.KvGroups;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.testkit.simulation.kernel.Kernel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * What an operator does while faults strike. Any of these calls may fail or be broken off, but must
+ * end. The cluster must come to rest afterwards by itself.
+ */
+final class Operator {
+
+  private record Procedure(String name, Consumer<KvNode> steps) {}
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  private final Kernel kernel = Kernel.current();
+  private final Random random = kernel.random();
+  private final Deployment deployment;
+  private final Shape shape;
+  private final List<byte[]> splitKeys;
+  private final List<Procedure> procedures = new ArrayList<>();
+  private final Set<String> drained = new TreeSet<>();
+  private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
+
+  Operator(Deployment deployment, List<byte[]> splitKeys) {
+    this.deployment = deployment;
+    this.shape = deployment.shape;
+    this.splitKeys = splitKeys;
+    add("transfer", true, this::transfer);
+    add(
+        "checkpoint",
+        true,
+        node ->
+            anyGroup(node)
+                .ifPresentOrElse(
+                    group -> group.checkpoint(TIMEOUT), () -> node.checkpoint(TIMEOUT)));
+    add("move", shape.groups() > 0, this::move);
+    add("move again", shape.groups() > 0, this::move);
+    add("split", shape.groups() > 0, node -> node.groups().split(anyKey()));
+    add("drain", shape.nodes() > shape.replicas() && shape.isPlaced(), this::drain);
+  }
+
+  private void add(String name, boolean applies, Consumer<KvNode> steps) {
+    kernel.expect("procedure: " + name);
+    if (applies) {
+      procedures.add(new Procedure(name, steps));
+    }
+  }
+
+  /** Starts the cluster, and gives it its groups and routes. */
+  void setUp() {
+    for (int i = 0; i < shape.nodes(); i++) {
+      Machine unused = deployment.add();
+    }
+    for (Machine machine : deployment.machines) {
+      machine.start();
+      kernel.sleep(MILLISECONDS.toNanos(random.nextInt(1_000)));
+    }
+  }
+
+  /** Gives a cluster that has formed its settings, groups and routes. */
+  void configure() {
+    if (shape.isPlaced()) {
+      insist(
+          "setting the repair delay", node -> node.cluster().setRepairDelay(shape.repairDelay()));
+      for (int i = 0; i < shape.nodes() && shape.zones() > 0; i++) {
+        String zone = "zone-" + i % shape.zones();
+        at(deployment.machines.get(i), node -> node.cluster().setZone(zone));
+      }
+    }
+    for (String group : shape.groupNames()) {
+      if (shape.isPlaced()) {
+        insist("creating " + group, node -> node.cluster().createGroup(group, TIMEOUT));
+      } else {
+        deployment.machines.forEach(
+            machine -> at(machine, node -> node.groups().add(group, deployment.members())));
+      }
+    }
+  }
+
+  /** Spreads the keys of the first group, of which some are written already. */
+  void spread() {
+    if (shape.groups() > 0) {
+      insist("routing", node -> node.groups().route(Routes.all(KvGroups.FIRST)));
+    }
+    for (String group : shape.groupNames()) {
+      KeyRange range = anyRange();
+      insist("moving keys to " + group, node -> node.groups().move(range, group, TIMEOUT));
+    }
+  }
+
+  private static void at(Machine machine, Consumer<KvNode> call) {
+    var unused =
+        machine
+            .call(
+                node -> {
+                  call.accept(node);
+                  return true;
+                })
+            .join();
+  }
+
+  private void insist(String what, Consumer<KvNode> call) {
+    kernel.note("OPERATOR " + what);
+    boolean unused =
+        deployment.insist(
+            what,
+            node -> {
+              call.accept(node);
+              return true;
+            });
+  }
+
+  /** Begins a procedure at some node, unless one is under way. */
+  void begin() {
+    if (!running.isDone()) {
+      return;
+    }
+    Procedure procedure = procedures.get(random.nextInt(procedures.size()));
+    Machine machine = deployment.any();
+    kernel.note("OPERATOR " + procedure.name + " at " + machine);
+    running =
+        machine
+            .call(
+                node -> {
+                  procedure.steps.accept(node);
+                  kernel.count("procedure: " + procedure.name);
+                  return true;
+                })
+            .exceptionally(
+                error -> {
+                  Throwable cause = CompletionCause.of(error);
+                  kernel.remark("OPERATOR " + procedure.name + " has failed: " + cause);
+                  if (!(cause instanceof KvException
+                      || cause instanceof InvalidArgumentException)) {
+                    kernel.fail(cause);
+                  }
+                  return false;
+                });
+  }
+
+  /** Waits for the procedure under way, and takes back the marks of drains. */
+  void finish() {
+    var unused = running.join();
+    for (String marked : drained) {
+      insist("undraining " + marked, node -> node.cluster().undrain(marked));
+    }
+    drained.clear();
+  }
+
+  private Optional<KvGroup> anyGroup(KvNode node) {
+    List<KvGroup> groups = List.copyOf(node.groups().all().values());
+    int drawn = random.nextInt(groups.size() + 1);
+    return drawn == groups.size() ? Optional.empty() : Optional.of(groups.get(drawn));
+  }
+
+  private void transfer(KvNode node) {
+    String to = deployment.any().id;
+    anyGroup(node)
+        .ifPresentOrElse(
+            group -> group.transferLeadership(to, TIMEOUT),
+            () -> node.transferLeadership(to, TIMEOUT));
+  }
+
+  private byte[] anyKey() {
+    return splitKeys.get(random.nextInt(splitKeys.size()));
+  }
+
+  private KeyRange anyRange() {
+    int from = random.nextInt(splitKeys.size() - 1);
+    return KeyRange.of(
+        splitKeys.get(from), splitKeys.get(random.nextInt(from + 1, splitKeys.size())));
+  }
+
+  private void move(KvNode node) {
+    int drawn = random.nextInt(shape.groups() + 1);
+    node.groups()
+        .move(anyRange(), drawn == 0 ? KvGroups.FIRST : shape.groupNames().get(drawn - 1), TIMEOUT);
+  }
+
+  private void drain(KvNode node) {
+    String id = deployment.any().id;
+    drained.add(id);
+    try {
+      node.cluster().drain(id, TIMEOUT);
+    } finally {
+      node.cluster().undrain(id);
+    }
+  }
+
+  /**
+   * Asks each node which nodes can be stopped, and fails the seed if an answer would cost a quorum.
+   */
+  void askWhatCanStop() {
+    Set<String> up = running();
+    Map<String, Set<String>> before = deployment.ledger.voters();
+    Map<Machine, CompletableFuture<List<String>>> answers = new LinkedHashMap<>();
+    for (Machine asked : deployment.machines) {
+      answers.put(asked, asked.call(Operator::stoppable).exceptionally(noAnswer -> List.of()));
+    }
+    kernel.sleep(MILLISECONDS.toNanos(100));
+    for (int i = 0; i < 20 && !answers.values().stream().allMatch(Future::isDone); i++) {
+      kernel.sleep(MILLISECONDS.toNanos(200));
+    }
+    up.addAll(running());
+    Map<String, Set<String>> after = deployment.ledger.voters();
+    answers.forEach(
+        (asked, answer) -> {
+          for (String node : answer.getNow(List.of())) {
+            before.forEach(
+                (group, voters) -> {
+                  if (voters.equals(after.get(group))
+                      && hasMajority(voters, up, "")
+                      && !hasMajority(voters, up, node)) {
+                    throw new AssertionError(
+                        asked
+                            + " says that "
+                            + node
+                            + " can be stopped, but "
+                            + group
+                            + " has the voters "
+                            + voters
+                            + ", and only "
+                            + up
+                            + " run");
+                  }
+                });
+          }
+        });
+  }
+
+  private static List<String> stoppable(KvNode node) {
+    ClusterStatus status = node.cluster().status();
+    return status.nodes().stream().map(ClusterStatus.Node::id).filter(status::canStop).toList();
+  }
+
+  private Set<String> running() {
+    return deployment.machines.stream()
+        .filter(Machine::runs)
+        .map(machine -> machine.id)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static boolean hasMajority(Set<String> voters, Set<String> up, String without) {
+    return voters.stream().filter(voter -> up.contains(voter) && !voter.equals(without)).count()
+        > voters.size() / 2;
+  }
+}
