@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.Transaction;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,20 +26,25 @@ public record StoredLists(ReplicatedKv kv, Supplier<List<KeyValue>> everything)
 
   @Override
   public Map<String, List<String>> transact(Set<String> names, @Nullable String element) {
-    return kv.transact(
-        tx -> {
-          Map<String, List<String>> reads = new TreeMap<>();
-          for (String name : names) {
-            List<String> now = elements(tx.get(name.getBytes(UTF_8)));
-            reads.put(name, now);
-            if (element != null) {
-              List<String> longer = new ArrayList<>(now);
-              longer.add(element);
-              tx.put(name.getBytes(UTF_8), String.join(",", longer).getBytes(UTF_8));
-            }
-          }
-          return reads;
-        });
+    return kv.transact(body(names, element));
+  }
+
+  /** The body of {@link #transact}. */
+  public static Function<Transaction, Map<String, List<String>>> body(
+      Set<String> names, @Nullable String element) {
+    return tx -> {
+      Map<String, List<String>> reads = new TreeMap<>();
+      for (String name : names) {
+        List<String> now = elements(tx.get(name.getBytes(UTF_8)));
+        reads.put(name, now);
+        if (element != null) {
+          List<String> longer = new ArrayList<>(now);
+          longer.add(element);
+          tx.put(name.getBytes(UTF_8), String.join(",", longer).getBytes(UTF_8));
+        }
+      }
+      return reads;
+    };
   }
 
   @Override

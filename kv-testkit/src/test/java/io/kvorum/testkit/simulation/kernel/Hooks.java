@@ -233,6 +233,11 @@ public final class Hooks {
     return JdkHooks.hasTurn() ? SimProcess.current().nanoTime() : System.nanoTime();
   }
 
+  /** For recorded histories, which compare the times of several processes. */
+  public static long trueNanoTime() {
+    return dispatcher().readClock();
+  }
+
   @Static(System.class)
   public static long currentTimeMillis() {
     return JdkHooks.hasTurn() ? SimProcess.current().epochMillis() : System.currentTimeMillis();

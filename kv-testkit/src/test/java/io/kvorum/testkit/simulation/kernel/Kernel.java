@@ -193,6 +193,11 @@ public final class Kernel {
     dispatcher.fail(failure);
   }
 
+  /** As {@link #fail}, with the stacks of all threads. */
+  public void failWithStacks(String reason) {
+    dispatcher.failWithStacks(reason);
+  }
+
   /** Runs code that must not shape the schedule. It must not block. */
   void unobserved(Runnable code) {
     SimThread self = dispatcher.running;

@@ -263,7 +263,9 @@ final class ProductRewriter extends ClassVisitor {
         return;
       }
       String replacement = REPLACED.get(key(type, name, callee));
-      if (replacement != null) {
+      if (name.equals("nanoTime") && owner.startsWith("io/kvorum/testkit/history/")) {
+        hook("trueNanoTime", callee);
+      } else if (replacement != null) {
         hook(name, replacement);
       } else if (name.equals("<init>") && type.equals("java/util/Random") && callee.equals("()V")) {
         hook("seed", "()J");

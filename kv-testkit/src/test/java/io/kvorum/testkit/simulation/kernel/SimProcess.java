@@ -37,6 +37,8 @@ public final class SimProcess {
   private final String name;
   private final long nanoOrigin;
   private long wallShiftMillis;
+  private long pauseBegan;
+  private long pausedNanos;
 
   SimProcess(Dispatcher dispatcher, String name, int number, Random random) {
     this.dispatcher = dispatcher;
@@ -88,18 +90,32 @@ public final class SimProcess {
     Future<?> unused = after(nanos, task);
   }
 
+  /** Runs work that may block and be preempted, as {@link #spawn} does, but on a reused thread. */
+  public void execute(Runnable work) {
+    Alarm unused = dispatcher.schedule(this, 0, work, true);
+  }
+
   /** Holds this process's threads and tasks back, while its clocks go on. */
   public void pause() {
+    if (!isPaused) {
+      pauseBegan = dispatcher.now;
+    }
     isPaused = true;
   }
 
   public void resume() {
+    pausedNanos += isPaused ? dispatcher.now - pauseBegan : 0;
     isPaused = false;
     dispatcher.resume(this);
   }
 
   public boolean isPaused() {
     return isPaused;
+  }
+
+  /** The sum of the pauses that have ended. */
+  public long pausedNanos() {
+    return pausedNanos;
   }
 
   /** Sets the wall clock forward, or back. Shifts add up. */

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation;
+
+import static io.kvorum.testkit.simulation.Load.MILLI;
+import static io.kvorum.testkit.simulation.Load.SECOND;
+
+import io.kvorum.api.ConflictException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.OutcomeUnknownException;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.TryLaterException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.testkit.simulation.Callers.Caller;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls of one action through one caller. It draws each call's timeout, and judges the call's
+ * duration and the type of its exception. {@code -Dkvorum.simulation.calls=true} puts every call
+ * into the timeline.
+ */
+final class Session {
+
+  static final Duration LONG_TIMEOUT = Duration.ofSeconds(8);
+
+  /** A turn and a reservation each last one second at most. */
+  private static final long QUIET_CALL_NANOS = 3 * SECOND;
+
+  /** A call may end this long after its timeout. */
+  private static final long GRACE_NANOS = 5 * SECOND;
+
+  private static final boolean ALL_CALLS = Boolean.getBoolean("kvorum.simulation.calls");
+
+  private final Load load;
+  private final Caller caller;
+  private final int shortTimeoutPercent;
+
+  Session(Load load, Caller caller, int shortTimeoutPercent) {
+    this.load = load;
+    this.caller = caller;
+    this.shortTimeoutPercent = shortTimeoutPercent;
+  }
+
+  /** The store, for watches, leases and mirrors. */
+  ReplicatedKv kv() {
+    return caller.kv.withTimeout(LONG_TIMEOUT);
+  }
+
+  String name() {
+    return caller.process.name();
+  }
+
+  boolean hasCrashed() {
+    return caller.hasCrashed;
+  }
+
+  /** Whether a long action should continue. */
+  boolean goesOn() {
+    return load.isRunning() && !caller.isGone;
+  }
+
+  /** Whether this caller has had no excuse for a failure since the given moment. */
+  boolean isQuietSince(long nanos) {
+    return load.isQuietSince(nanos) && !caller.isGone;
+  }
+
+  /**
+   * Makes a call.
+   *
+   * @throws OutcomeUnknownException also if the caller has crashed or failed
+   * @throws KvException otherwise a refusal: nothing has changed
+   */
+  <T extends @Nullable Object> T call(String name, Function<ReplicatedKv, T> call) {
+    boolean isShort = load.random.nextInt(100) < shortTimeoutPercent;
+    long millis =
+        isShort ? 1 + load.random.nextInt(load.oneOf(5, 30, 500)) : LONG_TIMEOUT.toMillis();
+    long began = load.kernel.nanos();
+    long paused = caller.process.pausedNanos();
+    RuntimeException failure = null;
+    try {
+      return guarded(name, () -> call.apply(caller.kv.withTimeout(Duration.ofMillis(millis))));
+    } catch (RuntimeException e) {
+      failure = e;
+      throw e;
+    } finally {
+      long took = load.kernel.nanos() - began - (caller.process.pausedNanos() - paused);
+      judge(name, began, took, millis, failure);
+    }
+  }
+
+  /** As {@link #call}, for a call that returns a future. */
+  <T extends @Nullable Object> T await(
+      String name, Function<ReplicatedKv, CompletableFuture<T>> call) {
+    // A dependent action needs a thread of the library, which a plain join does not.
+    return call(name, kv -> join(call.apply(kv).thenApply(result -> result)));
+  }
+
+  /** As {@link #call}, for a call that has a bound of its own, or may wait for other users. */
+  <T extends @Nullable Object> T guarded(String name, Supplier<T> call) {
+    load.kernel.count("call " + name);
+    T result;
+    try {
+      result = call.get();
+    } catch (RuntimeException e) {
+      throw expected(name, e);
+    }
+    if (caller.hasCrashed) {
+      throw new OutcomeUnknownException("the caller has crashed", null);
+    }
+    return result;
+  }
+
+  static <T extends @Nullable Object> T join(CompletableFuture<T> future) {
+    try {
+      return future.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
+  private KvException expected(String name, RuntimeException e) {
+    load.kernel.count("load: " + e.getClass().getSimpleName());
+    if (caller.hasCrashed || e instanceof StoreFailedException) {
+      return new OutcomeUnknownException("the caller has crashed or failed: " + e, e);
+    } else if (e instanceof ReadTimestampCompactedException) {
+      return new UnavailableException(e.toString(), e);
+    } else if (e instanceof TryLaterException
+        || e instanceof ConflictException
+        || e instanceof OutcomeUnknownException) {
+      return (KvException) e;
+    }
+    throw new AssertionError(name + " has thrown " + e, e);
+  }
+
+  private void judge(
+      String name, long began, long took, long timeoutMillis, @Nullable RuntimeException failure) {
+    boolean isLong = timeoutMillis == LONG_TIMEOUT.toMillis();
+    boolean isUnserved =
+        failure != null
+            && isLong
+            && !(failure.getCause() instanceof ReadTimestampCompactedException);
+    String broken = null;
+    if (took > timeoutMillis * MILLI + GRACE_NANOS && !caller.hasCrashed) {
+      broken = "long after its timeout";
+    } else if (isQuietSince(began) && (isUnserved || took > QUIET_CALL_NANOS)) {
+      broken = "although there was no fault";
+    }
+    if (ALL_CALLS || broken != null || (isUnserved && took > QUIET_CALL_NANOS)) {
+      String end = failure == null ? "returned" : "ended with " + failure;
+      String line = name + " " + end + " after " + took / MILLI + " of " + timeoutMillis + " ms";
+      load.kernel.remark(line);
+      if (broken != null) {
+        load.kernel.fail(new AssertionError(name() + ": " + line + ", " + broken, failure));
+      }
+    }
+  }
+}

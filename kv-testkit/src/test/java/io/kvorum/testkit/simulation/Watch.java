@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation;
+
+import static io.kvorum.testkit.simulation.Load.MILLI;
+import static io.kvorum.testkit.simulation.Load.SECOND;
+
+import io.kvorum.api.CommitEvent;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.KvException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.testkit.simulation.kernel.SimProcess;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.Flow;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** A watch that subscribes through one caller after the other, and resumes after its last event. */
+final class Watch {
+
+  /** The judge of the events. */
+  interface Events {
+
+    /** The watch begins after this timestamp: at first, and when the watermark has passed it. */
+    void begin(Session session, long afterTs);
+
+    void next(CommitEvent event);
+  }
+
+  private static final long CATCH_UP_NANOS = 30 * SECOND;
+
+  private final Load load;
+  private final KeyRange range;
+  private final Events events;
+  private long seen = -1;
+  private @Nullable Subscriber current;
+  private boolean isBusy;
+
+  Watch(Load load, KeyRange range, Events events) {
+    this.load = load;
+    this.range = range;
+    this.events = events;
+  }
+
+  /** Subscribes and returns. The subscription lasts until the next one, or until it fails. */
+  void moveTo(Session session) {
+    if (isBusy) {
+      return;
+    }
+    isBusy = true;
+    try {
+      cancel();
+      if (seen < 0) {
+        long afterTs =
+            new AnyCall(session, load.random).readTimestamp(range, ReadOptions.linearizable());
+        events.begin(session, afterTs);
+        seen = afterTs;
+      }
+      Subscriber subscriber = new Subscriber(session);
+      current = subscriber;
+      long afterTs = seen;
+      Duration progress = Duration.ofMillis(load.oneOf(0, 0, 300, 2_000));
+      boolean unused =
+          session.guarded(
+              "watch",
+              () -> {
+                ReplicatedKv kv = session.kv();
+                (progress.isZero() ? kv.watch(range, afterTs) : kv.watch(range, afterTs, progress))
+                    .subscribe(subscriber);
+                return true;
+              });
+    } finally {
+      isBusy = false;
+    }
+  }
+
+  /** Makes a last write, and follows until the judge has seen it. */
+  void finish(Session session, Runnable lastWrite, BooleanSupplier hasSeenIt) {
+    moveTo(session);
+    lastWrite.run();
+    long end = load.kernel.nanos() + CATCH_UP_NANOS;
+    while (load.isDataKept() && !hasSeenIt.getAsBoolean()) {
+      if (current == null) {
+        throw new UnavailableException("the watch of " + range + " has ended", null);
+      }
+      load.check(load.kernel.nanos() < end, () -> "the watch of " + range + " stays at " + seen);
+      load.kernel.sleep(50 * MILLI);
+    }
+    cancel();
+  }
+
+  long seen() {
+    return seen;
+  }
+
+  private void cancel() {
+    Subscriber last = current;
+    current = null;
+    if (last != null && last.subscription != null) {
+      last.process.execute(last.subscription::cancel);
+    }
+  }
+
+  private final class Subscriber implements Flow.Subscriber<CommitEvent> {
+    private final Session session;
+    private final SimProcess process = SimProcess.current();
+    private final boolean asksOneByOne = load.random.nextBoolean();
+    private Flow.@Nullable Subscription subscription;
+
+    Subscriber(Session session) {
+      this.session = session;
+    }
+
+    @Override
+    public void onSubscribe(Flow.Subscription given) {
+      subscription = given;
+      if (current == this) {
+        given.request(asksOneByOne ? 1 : Long.MAX_VALUE);
+      } else {
+        given.cancel();
+      }
+    }
+
+    @Override
+    public void onNext(CommitEvent event) {
+      if (current != this || session.hasCrashed()) {
+        return;
+      }
+      load.kernel.count("load: watch events");
+      load.check(event.commitTs() > seen, () -> "after " + seen + " a watch delivers " + event);
+      seen = event.commitTs();
+      events.next(event);
+      if (asksOneByOne) {
+        Objects.requireNonNull(subscription).request(1);
+      }
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      if (current != this) {
+        return;
+      }
+      current = null;
+      load.kernel.remark("the watch of " + range + " ends with " + error);
+      if (error instanceof ReadTimestampCompactedException) {
+        load.kernel.count("load: watches behind the watermark");
+        seen = -1;
+      } else if (!(error instanceof KvException) && !session.hasCrashed()) {
+        load.kernel.fail(new AssertionError("a watch has ended with " + error, error));
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      load.kernel.fail(new AssertionError("a watch has completed"));
+    }
+  }
+}
