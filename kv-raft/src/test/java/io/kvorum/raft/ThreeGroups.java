@@ -26,7 +26,11 @@ final class ThreeGroups implements AutoCloseable {
   final ReplicatedKv kv;
 
   ThreeGroups(Path dir) {
-    node = KvNode.builder().dataDir(dir).requestTimeout(BOUND).start();
+    this(dir, KvNode.builder());
+  }
+
+  private ThreeGroups(Path dir, KvNode.Builder builder) {
+    node = builder.dataDir(dir).requestTimeout(BOUND).start();
     for (String group : NAMES) {
       var unused = node.groups().add(group, node.id() + "=" + address()).awaitLeader(BOUND);
     }
@@ -38,6 +42,19 @@ final class ThreeGroups implements AutoCloseable {
           .pollDelay(Duration.ZERO)
           .until(() -> replica(group).writes().hasLevel(Request.FOLLOW_LEVEL));
     }
+  }
+
+  /** Adds the route of the first group, and then those of a, b and c, to a list. */
+  static ThreeGroups withFaults(Path dir, List<FaultyRoute> routes) {
+    return new ThreeGroups(
+        dir,
+        new NodeBuilder()
+            .route(
+                real -> {
+                  FaultyRoute route = new FaultyRoute();
+                  routes.add(route);
+                  return route.apply(real);
+                }));
   }
 
   static byte[] bytes(String text) {

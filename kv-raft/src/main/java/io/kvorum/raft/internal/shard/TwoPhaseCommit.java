@@ -48,7 +48,8 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * As a rule the coordinator skips the first step, and checks its part in the request that decides.
- * When this node is lost in between, {@link TransactionRecovery} finishes its work.
+ * The deadline ends only the caller's wait: this process still ends the transaction in all groups.
+ * When the process is lost in between, {@link TransactionRecovery} finishes its work.
  */
 final class TwoPhaseCommit {
 
@@ -362,22 +363,45 @@ final class TwoPhaseCommit {
   private Throwable undecided(Throwable error) {
     Throwable cause = CompletionCause.of(error);
     if (cause instanceof OutcomeUnknownException unknown) {
+      finishInDoubt();
       return GroupIds.ofAll(unknown, coordinator);
     }
     abort(); // the commit is in no log, and never will be
     return cause;
   }
 
+  /*
+   * The decision may be in the coordinator's log, or on its way there. An abort in that log either
+   * finds the commit, or keeps it out for good.
+   */
+  private void finishInDoubt() {
+    mayBePrepared.remove(coordinator.name());
+    Deadline settle = coordinator.scheduler().deadline(SETTLE);
+    CompletableFuture<Void> unused =
+        LockResolver.urgently(coordinator.access(), new Request.Abort(id), settle)
+            .thenAccept(
+                reply -> {
+                  Outcome end = reply.outcomes().get(0);
+                  if (end instanceof Outcome.AlreadyCommitted committed) {
+                    Object unusedTs = commitParticipants(committed.commitTs());
+                  } else if (end instanceof Outcome.Aborted
+                      || end instanceof Outcome.AlreadyAborted) {
+                    abort();
+                  }
+                });
+  }
+
   // ---- 3 -------------------------------------------------------------------------------------
 
-  private CompletableFuture<Commit> tellParticipants(Commit decided) {
+  /* Completes with the highest timestamp of the parts that write. */
+  private CompletableFuture<Long> commitParticipants(long decidedTs) {
     Deadline settle =
         deadline.remainingNanos() > SETTLE.toNanos()
             ? deadline
             : coordinator.scheduler().deadline(SETTLE);
-    coordinator.writes().noteOwn(decided.timestamp());
+    coordinator.writes().noteOwn(decidedTs);
     List<CompletableFuture<Long>> told = new ArrayList<>();
-    CompletableFuture<Long> highest = CompletableFuture.completedFuture(decided.timestamp());
+    CompletableFuture<Long> highest = CompletableFuture.completedFuture(decidedTs);
     for (Shard shard : participants) {
       CompletableFuture<Long> committed =
           LockResolver.tell(shard.access(), id, true, settle)
@@ -395,7 +419,12 @@ final class TwoPhaseCommit {
     CompletableFuture<Void> unused =
         CompletableFuture.allOf(told.toArray(CompletableFuture<?>[]::new))
             .thenRun(() -> settled.add(coordinator, id));
-    CompletableFuture<Commit> whole = highest.thenApply(ts -> new Commit(ts, decided.position()));
+    return highest;
+  }
+
+  private CompletableFuture<Commit> tellParticipants(Commit decided) {
+    CompletableFuture<Commit> whole =
+        commitParticipants(decided.timestamp()).thenApply(ts -> new Commit(ts, decided.position()));
     if (needsTimestamp) { // one below the commit of a part would promise that reads at it show the
       // write
       return deadline
