@@ -18,9 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads of a node's asynchronous calls. A few threads read the store and never run code of a
- * user. The other threads run only user code, so user code that waits or is slow holds up no other
- * call.
+ * The threads of a node's asynchronous calls. A few threads read the store, and the background
+ * threads do the library's work that may wait for other nodes. The other threads run only user
+ * code, so user code that waits or is slow holds up no other call.
  */
 public final class CallThreads implements UserCode {
 
@@ -39,6 +39,7 @@ public final class CallThreads implements UserCode {
   private final Set<Runnable> pauses = ConcurrentHashMap.newKeySet();
   private final ExecutorService readers;
   private final UserThreads users;
+  private final UserThreads background;
   private volatile boolean ending;
 
   /** Threads named after the node. */
@@ -47,6 +48,7 @@ public final class CallThreads implements UserCode {
     this.scheduler = scheduler;
     this.readers = scheduler.pool("kvorum-" + node + "-read", READERS);
     this.users = new UserThreads("kvorum-" + node + "-callback", FEW, MOST, scheduler);
+    this.background = new UserThreads("kvorum-" + node + "-background", FEW, MOST, scheduler);
   }
 
   /**
@@ -77,6 +79,20 @@ public final class CallThreads implements UserCode {
   /** Where the library reads the store for an asynchronous call; never for code of a user. */
   public Executor readers() {
     return readers;
+  }
+
+  /** Where the library does work that may wait for other nodes; never for code of a user. */
+  public Executor background() {
+    return this::runInBackground;
+  }
+
+  /* After the end a task finds its group closed, and fails its call. */
+  private void runInBackground(Runnable task) {
+    try {
+      background.execute(task);
+    } catch (RejectedExecutionException e) {
+      scheduler.start("kvorum-closed-background", task);
+    }
   }
 
   /** Where code of a user runs. */
@@ -164,8 +180,10 @@ public final class CallThreads implements UserCode {
     ending = true; // before: a pause that begins now sees it, or is ended here
     pauses.forEach(Runnable::run);
     readers.shutdown();
+    background.shutdown();
     users.shutdown();
     return readers.awaitTermination(seconds, TimeUnit.SECONDS)
+        && background.awaitTermination(seconds, TimeUnit.SECONDS)
         && users.awaitTermination(seconds, TimeUnit.SECONDS);
   }
 }

@@ -73,7 +73,7 @@ public final class ShardRouter implements Router {
       ToLongFunction<String> numbers,
       Subscriptions subscriptions,
       Deadline deadline) {
-    Catalog catalog = new Catalog(first.group(), null, first.threads().users());
+    Catalog catalog = new Catalog(first.group(), null, first.threads().background());
     Object unused = Waiting.until(deadline, catalog.above(0, deadline), UnavailableException::new);
     Shards shards = new Shards(first, catalog, name -> Optional.empty(), groups, numbers);
     Object unusedToo = shards.table();

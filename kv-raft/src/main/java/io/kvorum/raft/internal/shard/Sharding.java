@@ -83,7 +83,7 @@ public final class Sharding {
       Duration timeout) {
     this.first = first;
     this.copy = new RouteCopy(directory.resolve("routes"), opener);
-    this.catalog = new Catalog(first.router().group(), copy, threads.users());
+    this.catalog = new Catalog(first.router().group(), copy, threads.background());
     this.replicas = replicas;
     this.shards = new Shards(first.router(), catalog, replicas, elsewhere, numbers);
     this.router = new ShardRouter(first.router(), shards, first.watches());
@@ -116,7 +116,7 @@ public final class Sharding {
   public void start() {
     repeat(this::sweep); // apart: a poll waits for each group that is lost
     repeat(this::look);
-    first.state().watchRoutes(() -> threads.users().execute(this::follow));
+    first.state().watchRoutes(() -> threads.background().execute(this::follow));
   }
 
   /* A catalog that comes with a checkpoint raises no event; the next poll finds it. */
@@ -144,7 +144,7 @@ public final class Sharding {
             }
           }
         };
-    scheduler.every(TransactionRecovery.EVERY.toNanos(), () -> threads.users().execute(turn));
+    scheduler.every(TransactionRecovery.EVERY.toNanos(), () -> threads.background().execute(turn));
   }
 
   private void sweep() {

@@ -74,7 +74,7 @@ final class Shards implements AutoCloseable {
     this.counts = first.observation().counts();
     this.threads = first.threads();
     this.pushes = new TimestampPush(first.group().isLocal());
-    this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.users());
+    this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.background());
     this.recovery =
         new TransactionRecovery(this::byNumber, this::isRetired, lockResolver, first.scheduler());
     this.transactions =
@@ -215,7 +215,7 @@ final class Shards implements AutoCloseable {
     Optional<Shard> known = get(ordinal);
     return known.isPresent() || ordinal < 0
         ? CompletableFuture.completedFuture(known)
-        : catalog.newest(deadline).thenApplyAsync(newest -> get(ordinal), threads.users());
+        : catalog.newest(deadline).thenApplyAsync(newest -> get(ordinal), threads.background());
   }
 
   List<Shard> all() {
@@ -254,7 +254,7 @@ final class Shards implements AutoCloseable {
           CompletableFuture.completedFuture(group)
               .thenComposeAsync(
                   name -> access(name).timestamps().find(ReadOptions.linearizable(), deadline),
-                  threads.users())
+                  threads.background())
               .thenApply(newest -> newest >= ts && found.complete(ts)));
     }
     long over = LogTime.millisOf(ts) + 1 - follower.millis();

@@ -158,7 +158,7 @@ final class Snapshots {
               }
               return ts;
             },
-            shard.access().isLocal() ? Runnable::run : shards.threads().users());
+            shard.access().isLocal() ? Runnable::run : shards.threads().background());
   }
 
   /** Whether a group has held some keys, with no commit of them, from one timestamp to another. */
@@ -174,7 +174,7 @@ final class Snapshots {
               && store.minRetainedTs() <= from // afterwards: no record was trimmed
               && shard.held().areReadable(keys.ranges(), from, store);
         },
-        shard.access().isLocal() ? shards.threads().readers() : shards.threads().users());
+        shard.access().isLocal() ? shards.threads().readers() : shards.threads().background());
   }
 
   private static boolean mayHaveChanged(StoreReader store, KeySet keys, long from, long to) {

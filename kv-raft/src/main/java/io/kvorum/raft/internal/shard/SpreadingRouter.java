@@ -112,7 +112,7 @@ public final class SpreadingRouter implements Router {
   private CompletableFuture<ShardRouter> shardedAsync(Deadline deadline) {
     ShardRouter known = sharded;
     return known == null
-        ? CompletableFuture.supplyAsync(() -> sharded(deadline), single.threads().users())
+        ? CompletableFuture.supplyAsync(() -> sharded(deadline), single.threads().background())
         : CompletableFuture.completedFuture(known);
   }
 
