@@ -4,6 +4,7 @@ package io.kvorum.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
@@ -16,10 +17,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 
 /**
  * The clock of a {@link ThrowawayGroup}. It runs as the machine's clock does, and a test can move
@@ -62,13 +66,20 @@ public final class TestClock {
    * false and other callers can take them. Listeners and mirrors are notified in their own threads,
    * soon after.
    *
+   * <p>While a majority of the replicas is stopped, the step lengthens that outage: the clock
+   * moves, and the replicas learn the time once they have a leader again.
+   *
    * @param step zero or more; all steps together up to a hundred years
-   * @throws IllegalStateException if no replica leads within a minute
+   * @throws IllegalStateException if a majority runs, and no replica leads within a minute
    * @throws UnavailableException if no majority responds within a minute
    */
   public synchronized void advance(Duration step) {
     if (step == null || step.isNegative() || step.compareTo(left()) > 0) {
       throw new InvalidArgumentException("step is " + step + ", allowed are 0 to " + left());
+    }
+    if (!hasMajority()) {
+      skipped.skip(step.plus(MARGIN).toNanos());
+      return;
     }
     stampLogs(); // the grace period that a new leader gives to leases begins before the step
     renewLeases();
@@ -82,6 +93,25 @@ public final class TestClock {
   public Clock asClock() {
     InstantSource time = () -> Instant.now().plusNanos(skipped.nanos());
     return time.withZone(ZoneOffset.UTC);
+  }
+
+  private boolean hasMajority() {
+    List<KvNode> running = cluster.running();
+    if (2 * running.size() > cluster.ids().size()) {
+      return true;
+    }
+    // The stopped replicas may have been removed.
+    Set<String> ids = running.stream().map(KvNode::id).collect(Collectors.toSet());
+    return running.stream()
+        .anyMatch(
+            node -> {
+              List<String> voters =
+                  node.members().values().stream()
+                      .filter(member -> member.role() == GroupMember.Role.VOTER)
+                      .map(GroupMember::id)
+                      .toList();
+              return 2 * voters.stream().filter(ids::contains).count() > voters.size();
+            });
   }
 
   private Duration left() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
+import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
@@ -115,6 +116,20 @@ class TestClockTest {
       try (Lease next = Lease.open(cluster.start(dying.id()).kv(), LIFE)) {
         assertThat(next.lock("job", Duration.ofMinutes(1)).isHeld()).isTrue();
       }
+    }
+  }
+
+  @Test
+  void aStepWithoutAMajorityLengthensTheOutage() {
+    try (ThrowawayGroup group = ThrowawayGroup.start(1, builder -> {})) {
+      byte[] key = {1};
+      Commit unused = group.kv().put(key, key, Duration.ofHours(1));
+      String id = group.node().id();
+      group.cluster().stop(id);
+      group.clock().advance(Duration.ofHours(2));
+      KvNode again = group.cluster().start(id);
+      group.clock().advance(Duration.ZERO);
+      assertThat(again.kv().get(key)).isNull();
     }
   }
 }
