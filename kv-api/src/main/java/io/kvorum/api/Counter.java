@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CallSteps;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,13 @@ public final class Counter {
   /** Adds a number, which may be negative; returns the new number. */
   public long add(long delta) {
     return kv.update(adding(delta)).numbers().get(0);
+  }
+
+  /** Adds at once, also inside the body of a transaction. */
+  long addBesideBody(long delta) {
+    return GuardedKv.unguarded(kv) instanceof CallSteps steps
+        ? steps.besideBody(() -> add(delta))
+        : add(delta);
   }
 
   /** See {@link #add(long)}. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.FetchingCursor;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -11,11 +12,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All entries of a range, read in pages from the state of the first page. Between two pages nothing
- * is open, so nothing needs to be closed.
+ * is open, so nothing needs to be closed. A page takes all entries that its cursor has fetched.
  */
 final class EntryPages implements Spliterator<KeyValue> {
 
   static final int KIND = ORDERED | DISTINCT | NONNULL | IMMUTABLE;
+
+  /** Many streams end after a few entries. */
+  private static final int FIRST_ENTRIES = 100;
 
   private static final int PAGE_ENTRIES = 1_000;
   private static final long PAGE_BYTES = 1 << 20;
@@ -24,6 +28,7 @@ final class EntryPages implements Spliterator<KeyValue> {
   private final boolean reverse;
   private final long timestamp;
   private @Nullable KeyRange rest;
+  private int wanted = FIRST_ENTRIES;
   private Iterator<KeyValue> page = List.<KeyValue>of().iterator();
 
   EntryPages(ReplicatedKv kv, KeyRange range, boolean reverse) {
@@ -37,6 +42,7 @@ final class EntryPages implements Spliterator<KeyValue> {
   public boolean tryAdvance(Consumer<? super KeyValue> action) {
     if (!page.hasNext() && rest != null) {
       page = next(rest).iterator();
+      wanted = PAGE_ENTRIES;
     }
     if (!page.hasNext()) {
       return false;
@@ -54,7 +60,8 @@ final class EntryPages implements Spliterator<KeyValue> {
         KeyValue entry = cursor.entry();
         entries.add(entry);
         bytes += entry.key().length + (entry.isLarge() ? 0 : entry.valueLength());
-        if (entries.size() == PAGE_ENTRIES || bytes >= PAGE_BYTES) {
+        if ((entries.size() >= wanted || bytes >= PAGE_BYTES)
+            && !FetchingCursor.hasFetchedMore(cursor)) {
           rest = behind(entry.key(), range);
           break;
         }

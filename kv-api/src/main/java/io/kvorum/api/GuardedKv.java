@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.CallSteps;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +49,14 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
   /** The store below all guards. */
   static ReplicatedKv unguarded(ReplicatedKv store) {
     return store instanceof GuardedKv guarded ? unguarded(guarded.kv) : store;
+  }
+
+  /** See {@link CallSteps#withOneDeadline}; the store itself if it cannot do that. */
+  static ReplicatedKv withOneDeadline(ReplicatedKv store) {
+    if (store instanceof GuardedKv guarded) {
+      return new GuardedKv(withOneDeadline(guarded.kv), guarded.guard);
+    }
+    return store instanceof CallSteps steps ? steps.withOneDeadline() : store;
   }
 
   /** Refuses a transaction that belongs to another store than the given keys. */
@@ -187,6 +197,11 @@ record GuardedKv(ReplicatedKv kv, Guard guard) implements ReplicatedKv {
   @Override
   public CompletableFuture<byte @Nullable []> getAsync(byte[] key, ReadOptions options) {
     return kv.getAsync(key, options);
+  }
+
+  @Override
+  public List<KeyValue> getAll(Collection<byte[]> keys, ReadOptions options) {
+    return kv.getAll(keys, options);
   }
 
   @Override

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -150,20 +146,7 @@ public final class KvMap<K, V> {
    * out.
    */
   public Map<K, V> getAll(Collection<? extends K> keys) {
-    Given.notNull(keys, "keys");
-    List<byte[]> stored = new ArrayList<>(keys.size());
-    Map<ByteBuffer, K> asked = new HashMap<>(); // the caller's own keys: an array equals no copy
-    for (K key : keys) {
-      byte[] bytes = format.key(key);
-      stored.add(bytes);
-      asked.putIfAbsent(ByteBuffer.wrap(bytes), key);
-    }
-    Map<K, V> found = new LinkedHashMap<>();
-    for (KeyValue entry : kv.getAll(stored)) {
-      found.put(
-          asked.get(ByteBuffer.wrap(entry.key())), format.toValue(entry.key(), entry.value()));
-    }
-    return found;
+    return format.getAll(keys, kv::getAll);
   }
 
   /** Writes a value. */
@@ -193,7 +176,8 @@ public final class KvMap<K, V> {
   /** Writes a value if the key has none; returns the existing value, or null. */
   public @Nullable V putIfAbsent(K key, V value) {
     Update put = Update.putIfAbsent(format.key(key), format.value(value));
-    return orByReading(() -> present(put, kv.update(put)), map -> map.putIfAbsent(key, value));
+    return orByReading(
+        call -> present(put, call.kv.update(put)), map -> map.putIfAbsent(key, value));
   }
 
   /**
@@ -204,7 +188,7 @@ public final class KvMap<K, V> {
     Update put =
         Update.putIfAbsent(format.key(key), format.value(value)).withTimeToLive(timeToLive);
     return orByReading(
-        () -> present(put, kv.update(put)), map -> map.putIfAbsent(key, value, timeToLive));
+        call -> present(put, call.kv.update(put)), map -> map.putIfAbsent(key, value, timeToLive));
   }
 
   private @Nullable V present(Update put, UpdateResult result) {
@@ -239,11 +223,11 @@ public final class KvMap<K, V> {
    */
   private boolean compare(
       Update update, V expected, Function<TransactionMap<K, V>, Boolean> byValue) {
-    Supplier<Boolean> inTheLog =
-        () -> {
-          UpdateResult result = kv.update(update);
+    Function<KvMap<K, V>, Boolean> inTheLog =
+        call -> {
+          UpdateResult result = call.kv.update(update);
           return format.isValue(update.key(), result.found(), expected)
-              ? transact(byValue)
+              ? call.transact(byValue)
               : result.isApplied();
         };
     return orByReading(inTheLog, byValue);
@@ -251,12 +235,17 @@ public final class KvMap<K, V> {
 
   /* While writes are refused, a read still finds out that a condition does not hold. */
   private <T extends @Nullable Object> T orByReading(
-      Supplier<T> inTheLog, Function<TransactionMap<K, V>, T> body) {
+      Function<KvMap<K, V>, T> inTheLog, Function<TransactionMap<K, V>, T> body) {
+    KvMap<K, V> call = withOneDeadline();
     try {
-      return inTheLog.get();
+      return inTheLog.apply(call);
     } catch (DiskFullException | OverloadedException e) {
-      return transact(body);
+      return call.transact(body);
     }
+  }
+
+  private KvMap<K, V> withOneDeadline() {
+    return new KvMap<>(GuardedKv.withOneDeadline(kv), format);
   }
 
   /** Removes the value, if there is one. */
@@ -410,11 +399,13 @@ public final class KvMap<K, V> {
   /** See {@link #replace(Object, Object, Object)}. */
   public CompletableFuture<Boolean> replaceAsync(K key, V expected, V value) {
     Update update = replacing(key, expected, value);
-    return kv.updateAsync(update)
+    KvMap<K, V> call = withOneDeadline();
+    return call.kv
+        .updateAsync(update)
         .thenCompose(
             result ->
                 format.isExpected(update, result.found())
-                    ? transactAsync(map -> map.replace(update))
+                    ? call.transactAsync(map -> map.replace(update))
                     : CompletableFuture.completedFuture(result.isApplied()));
   }
 

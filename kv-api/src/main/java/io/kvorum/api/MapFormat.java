@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,5 +127,22 @@ final class MapFormat<K, V> {
   KeyRange range(@Nullable K from, @Nullable K to) {
     KeyRange all = range();
     return new KeyRange(from == null ? all.start() : key(from), to == null ? all.end() : key(to));
+  }
+
+  /** Reads the entries of these keys, in their order. */
+  Map<K, V> getAll(Collection<? extends K> wanted, Function<List<byte[]>, List<KeyValue>> read) {
+    Given.notNull(wanted, "keys");
+    List<byte[]> stored = new ArrayList<>(wanted.size());
+    Map<ByteBuffer, K> asked = new HashMap<>(); // the caller's own keys: an array equals no copy
+    for (K key : wanted) {
+      byte[] bytes = key(key);
+      stored.add(bytes);
+      asked.putIfAbsent(ByteBuffer.wrap(bytes), key);
+    }
+    Map<K, V> found = new LinkedHashMap<>();
+    for (KeyValue entry : read.apply(stored)) {
+      found.put(asked.get(ByteBuffer.wrap(entry.key())), toValue(entry.key(), entry.value()));
+    }
+    return found;
   }
 }

@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,7 +86,11 @@ public interface ReplicatedKv {
   /** Deletes one key, whether or not it exists. */
   Commit delete(byte[] key);
 
-  /** Deletes every key with the prefix, as one commit; the empty prefix deletes everything. */
+  /**
+   * Deletes every key with the prefix, as one commit; the empty prefix deletes everything. If
+   * several groups hold such keys, it takes many commits. A failure among them is an {@link
+   * OutcomeUnknownException} without a request id: call it again.
+   */
   Commit deletePrefix(byte[] prefix);
 
   /**
@@ -111,7 +114,7 @@ public interface ReplicatedKv {
    * @param updates at least one
    */
   default UpdateResult write(List<Mutation> mutations, List<Update> updates) {
-    return transact(new UpdateBody(mutations, updates)).get();
+    return new UpdateBody(mutations, updates).run(this);
   }
 
   /** Applies one update, see {@link #write(List, List)}. */
@@ -467,7 +470,7 @@ public interface ReplicatedKv {
   /** See {@link #write(List, List)}. */
   default CompletableFuture<UpdateResult> writeAsync(
       List<Mutation> mutations, List<Update> updates) {
-    return transactAsync(new UpdateBody(mutations, updates)).thenApply(Supplier::get);
+    return new UpdateBody(mutations, updates).runAsync(this);
   }
 
   /** See {@link #update}. */

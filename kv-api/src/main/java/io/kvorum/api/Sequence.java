@@ -35,7 +35,10 @@ public final class Sequence {
     this.blockSize = blockSize;
   }
 
-  /** A number that no other call gets. It fails as {@link Counter#add(long)} does. */
+  /**
+   * A number that no other call gets. It fails as {@link Counter#add(long)} does. The body of a
+   * transaction may call it; a run that does not commit leaves a gap.
+   */
   public long next() {
     synchronized (blocks) {
       Map.Entry<Long, Long> block = blocks.pollFirstEntry();
@@ -44,7 +47,7 @@ public final class Sequence {
       }
     }
     // Outside of the lock, so that no call waits for the deadline of another.
-    long last = counter.add(blockSize);
+    long last = counter.addBesideBody(blockSize);
     synchronized (blocks) {
       return take(last - blockSize + 1, last);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,22 @@ import org.jspecify.annotations.Nullable;
 public interface StoreReader {
 
   byte @Nullable [] getAt(byte[] key, long ts);
+
+  /** The entries of those keys that have a value, in the order of the keys given. */
+  default List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
+    List<KeyValue> found = new ArrayList<>(keys.size());
+    for (byte[] key : keys) {
+      try {
+        byte[] value = getAt(key, ts);
+        if (value != null) {
+          found.add(new KeyValue(key.clone(), value));
+        }
+      } catch (LargeValueException e) {
+        found.add(KeyValue.large(key.clone(), e.length()));
+      }
+    }
+    return found;
+  }
 
   @Nullable LargeReference largeAt(byte[] key, long ts);
 

@@ -2,6 +2,8 @@
 package io.kvorum.api;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +52,27 @@ public interface Transaction {
    * @throws LargeValueException if it is a large value; that counts as read
    */
   byte @Nullable [] get(byte[] key);
+
+  /**
+   * The entries that this transaction sees under these keys, in the order given. A key without a
+   * value is left out, and a large value shows its length only. Each key counts as read. A client
+   * asks each group once, not once for each key.
+   */
+  default List<KeyValue> getAll(Collection<byte[]> keys) {
+    Given.notNull(keys, "keys");
+    List<KeyValue> found = new ArrayList<>(keys.size());
+    for (byte[] key : keys) {
+      try {
+        byte[] value = get(key);
+        if (value != null) {
+          found.add(new KeyValue(key.clone(), value));
+        }
+      } catch (LargeValueException e) {
+        found.add(KeyValue.large(key.clone(), e.length()));
+      }
+    }
+    return found;
+  }
 
   /**
    * The first {@code limit} keys of the range that this transaction sees, ascending. If the limit

@@ -2,6 +2,7 @@
 package io.kvorum.api;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
@@ -40,6 +41,11 @@ public final class TransactionMap<K, V> {
   public @Nullable V get(K key) {
     byte[] stored = format.key(key);
     return format.toValueOrNull(stored, transaction.get(stored));
+  }
+
+  /** The entries of those keys that have a value, see {@link Transaction#getAll}. */
+  public Map<K, V> getAll(Collection<? extends K> keys) {
+    return format.getAll(keys, transaction::getAll);
   }
 
   /** The value; {@code otherwise} when there is none. */

@@ -1,24 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.DeferredUpdates;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A write with updates as the body of a transaction, for a store whose log cannot apply them. */
+/**
+ * A write with updates as the body of a transaction: under a guard, over several groups, or for a
+ * store whose log cannot apply them. The body reads the keys of conditions. It leaves the other
+ * keys to the commit where it can, so that concurrent adds are no conflict.
+ *
+ * <p>The log takes only numeric updates from a transaction. So a new expiry is a read and a put in
+ * the first run. If that run has found a number and does not commit, later runs use {@link
+ * #renewal}.
+ */
 final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> {
+
+  /** The numbers cost a read for each key after the commit. A longer write reads them before. */
+  private static final int MOST_DEFERRED = 1_024;
 
   private final List<Mutation> mutations = new ArrayList<>();
   private final List<Update> updates = new ArrayList<>();
+
+  // The runs come one after the other.
+  private final Set<ByteBuffer> numbersFound = new HashSet<>();
+  private boolean mayRenew = true;
+  private boolean hasRenewed;
 
   /** Copies the arguments: the body may run after the call has returned. */
   UpdateBody(List<Mutation> mutations, List<Update> updates) {
@@ -53,33 +75,135 @@ final class UpdateBody implements Function<Transaction, Supplier<UpdateResult>> 
         put.key().clone(), put.value().clone(), put.expireAt(), put.timeToLiveMillis());
   }
 
+  UpdateResult run(ReplicatedKv store) {
+    ReplicatedKv call = GuardedKv.withOneDeadline(store);
+    try {
+      return call.transact(this).get();
+    } catch (InvalidArgumentException e) {
+      if (!runsAgainAfter(e)) {
+        throw e;
+      }
+      return call.transact(this).get();
+    }
+  }
+
+  CompletableFuture<UpdateResult> runAsync(ReplicatedKv store) {
+    ReplicatedKv call = GuardedKv.withOneDeadline(store);
+    return call.transactAsync(this)
+        .exceptionallyCompose(
+            error ->
+                runsAgainAfter(error)
+                    ? call.transactAsync(this)
+                    : CompletableFuture.failedFuture(error))
+        .thenApply(Supplier::get);
+  }
+
+  /* A refused renewal has written nothing. A run that reads the key finds out why. */
+  private boolean runsAgainAfter(Throwable error) {
+    mayRenew = false;
+    return hasRenewed
+        && (error instanceof CompletionException ? error.getCause() : error)
+            instanceof InvalidArgumentException;
+  }
+
   /** Returns the result, which is complete once the transaction has ended. */
   @Override
   public Supplier<UpdateResult> apply(Transaction tx) {
+    Map<ByteBuffer, List<Update>> deferred = deferrable(tx);
+    Map<ByteBuffer, Supplier<Mutation>> states = new HashMap<>();
     Map<ByteBuffer, Mutation> changed = new LinkedHashMap<>();
-    List<Long> numbers = new ArrayList<>();
     for (int i = 0; i < updates.size(); i++) {
       Update update = updates.get(i);
-      byte[] key = update.key();
-      Mutation earlier = changed.get(ByteBuffer.wrap(key));
-      Mutation before = earlier == null ? current(tx, key) : earlier;
-      Mutation after = update.applyTo(before);
-      if (after == null) {
-        UpdateResult unmet = UpdateResult.unmet(i, tx.get(key));
+      ByteBuffer key = ByteBuffer.wrap(update.key());
+      if (deferred.containsKey(key)) {
+        continue;
+      } else if (!states.containsKey(key)) {
+        Mutation stored = current(tx, update.key());
+        states.put(key, () -> stored);
+        if (stored instanceof Mutation.Put put && put.value().length == Long.BYTES) {
+          numbersFound.add(key);
+        }
+      }
+      if (apply(update, states, changed) == null) {
+        UpdateResult unmet = UpdateResult.unmet(i, tx.get(update.key()));
         return () -> unmet;
-      }
-      if (after != before) {
-        changed.put(ByteBuffer.wrap(key), after);
-      }
-      if (update.kind().isNumeric()) {
-        numbers.add(Codec.int64().decode(((Mutation.Put) after).value()));
       }
     }
     mutations.forEach(mutation -> write(tx, mutation));
     changed.values().forEach(mutation -> write(tx, mutation));
+    deferred.forEach((key, own) -> states.put(key, ((DeferredUpdates) tx).defer(numeric(own))));
     AtomicReference<@Nullable Commit> commit = new AtomicReference<>();
     tx.onCommit(commit::set);
-    return () -> UpdateResult.applied(commit.get(), numbers);
+    return () -> applied(commit.get(), states);
+  }
+
+  /* The updates of each key that need not be read. */
+  private Map<ByteBuffer, List<Update>> deferrable(Transaction tx) {
+    Map<ByteBuffer, List<Update>> byKey = new LinkedHashMap<>();
+    if (tx instanceof DeferredUpdates && updates.size() <= MOST_DEFERRED) {
+      updates.forEach(
+          update ->
+              byKey
+                  .computeIfAbsent(ByteBuffer.wrap(update.key()), first -> new ArrayList<>())
+                  .add(update));
+      byKey.values().removeIf(own -> !own.stream().allMatch(this::canDefer));
+    }
+    return byKey;
+  }
+
+  private boolean canDefer(Update update) {
+    return update.kind().isNumeric()
+        || (update.kind() == Update.Kind.EXPIRE
+            && mayRenew
+            && numbersFound.contains(ByteBuffer.wrap(update.key())));
+  }
+
+  private List<Update> numeric(List<Update> deferred) {
+    hasRenewed |= deferred.stream().anyMatch(update -> !update.kind().isNumeric());
+    return deferred.stream()
+        .flatMap(update -> update.kind().isNumeric() ? Stream.of(update) : renewal(update))
+        .toList();
+  }
+
+  /*
+   * Numeric updates that give a number a new expiry, and keep its value. An absent key becomes the
+   * lowest long, so the subtraction overflows and the log refuses the transaction.
+   */
+  private static Stream<Update> renewal(Update expire) {
+    byte[] key = expire.key();
+    return Stream.of(
+        Update.max(key, Long.MIN_VALUE),
+        Update.add(key, -1),
+        Update.add(key, 1).withTimeToLive(Duration.ofMillis(expire.timeToLiveMillis())));
+  }
+
+  /* The new state of the key; null if the condition does not hold. */
+  private static @Nullable Mutation apply(
+      Update update,
+      Map<ByteBuffer, Supplier<Mutation>> states,
+      Map<ByteBuffer, Mutation> changed) {
+    ByteBuffer key = ByteBuffer.wrap(update.key());
+    Mutation earlier = changed.get(key);
+    Mutation before = earlier == null ? Objects.requireNonNull(states.get(key)).get() : earlier;
+    Mutation after = update.applyTo(before);
+    if (after != null && after != before) {
+      changed.put(key, after);
+    }
+    return after;
+  }
+
+  /* Repeats the updates on the states that they have met. */
+  private UpdateResult applied(
+      @Nullable Commit commit, Map<ByteBuffer, Supplier<Mutation>> states) {
+    Map<ByteBuffer, Mutation> changed = new HashMap<>();
+    List<Long> numbers = new ArrayList<>();
+    for (Update update : updates) {
+      Mutation after = Objects.requireNonNull(apply(update, states, changed));
+      if (update.kind().isNumeric()) {
+        numbers.add(Codec.int64().decode(((Mutation.Put) after).value()));
+      }
+    }
+    return UpdateResult.applied(mutations.isEmpty() && changed.isEmpty() ? null : commit, numbers);
   }
 
   /** The state of a key in a transaction, for {@link Update#applyTo}. */

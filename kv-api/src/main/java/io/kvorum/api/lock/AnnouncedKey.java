@@ -4,19 +4,25 @@ package io.kvorum.api.lock;
 import io.kvorum.api.DiskFullException;
 import io.kvorum.api.Guard;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.LargeValueException;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.internal.LeaseStep;
 import io.kvorum.api.internal.StepResult;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One value of a user's key that lives as long as its lease. A new value is a new entry. */
 final class AnnouncedKey extends Entry {
+
+  /** This many of the longest keys fit into a transaction. */
+  private static final int CHECKED_AT_ONCE = 500;
 
   /** Completes when the value is written for the first time. */
   final CompletableFuture<Void> written = new CompletableFuture<>();
@@ -27,7 +33,6 @@ final class AnnouncedKey extends Entry {
   private @Nullable AnnouncedKey predecessor;
   private boolean isWritten;
   private boolean isChecking;
-  private long checked;
 
   /**
    * @param newest the lease's most recently started entry for each key
@@ -36,7 +41,6 @@ final class AnnouncedKey extends Entry {
     super(keeper);
     this.bytes = bytes;
     this.newest = newest;
-    this.checked = keeper.now();
   }
 
   private ByteBuffer key() {
@@ -111,7 +115,6 @@ final class AnnouncedKey extends Entry {
     keeper.leave(this);
   }
 
-  /* No renewal checks the key, so a read finds out whether another program has removed the key. */
   @Override
   void tick(long now) {
     if (!isWritten && keeper.isTimedOut(begun)) {
@@ -121,23 +124,49 @@ final class AnnouncedKey extends Entry {
               ? new OutcomeUnknownException(why + "; the entry is withdrawn", keeper.trouble())
               : new UnavailableException(why, keeper.trouble()));
       keeper.leave(this);
-      return;
-    } else if (!isAttached || isSending || isChecking || !keeper.isRenewalDue(checked, now)) {
-      return;
     }
-    isChecking = true;
-    CompletableFuture<?> unused =
-        Keeper.caught(() -> keeper.kv.getAsync(bytes.key()))
-            .whenComplete((value, error) -> keeper.run(() -> found(value, error)));
   }
 
-  private void found(byte @Nullable [] value, @Nullable Throwable error) {
-    isChecking = false;
-    checked = keeper.now();
+  /**
+   * No renewal checks the announced keys, so a read finds out whether another program has changed
+   * them.
+   *
+   * @param entries of one group
+   */
+  static void check(Keeper keeper, List<Entry> entries) {
+    List<AnnouncedKey> due = new ArrayList<>();
+    for (Entry entry : entries) {
+      if (entry instanceof AnnouncedKey one
+          && one.isAttached
+          && !one.isSending
+          && !one.isChecking
+          && !one.isLeaving) {
+        due.add(one);
+      }
+    }
+    for (int from = 0; from < due.size(); from += CHECKED_AT_ONCE) {
+      List<AnnouncedKey> some = due.subList(from, Math.min(due.size(), from + CHECKED_AT_ONCE));
+      some.forEach(one -> one.isChecking = true);
+      List<byte[]> keys = some.stream().map(one -> one.bytes.key()).toList();
+      CompletableFuture<?> unused =
+          Keeper.caught(() -> keeper.kv.transactAsync(tx -> tx.getAll(keys)))
+              .whenComplete((found, error) -> keeper.run(() -> checked(some, found)));
+    }
+  }
+
+  /* After a failed read, the next period reads again. */
+  private static void checked(List<AnnouncedKey> entries, @Nullable List<KeyValue> found) {
+    entries.forEach(one -> one.isChecking = false);
+    if (found != null) {
+      Map<ByteBuffer, KeyValue> stored = new HashMap<>();
+      found.forEach(entry -> stored.put(ByteBuffer.wrap(entry.key()), entry));
+      entries.forEach(one -> one.found(stored.get(one.key())));
+    }
+  }
+
+  private void found(@Nullable KeyValue stored) {
     boolean differs =
-        error == null
-            ? !Arrays.equals(value, bytes.value())
-            : Keeper.cause(error) instanceof LargeValueException;
+        stored == null || stored.isLarge() || !Arrays.equals(stored.value(), bytes.value());
     if (differs && newest.get(key()) == this) {
       keeper.send(this);
     }

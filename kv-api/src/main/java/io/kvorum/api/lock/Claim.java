@@ -89,6 +89,11 @@ final class Claim extends Entry {
     keeper.send(this);
   }
 
+  /** Whether the claim waits in the queue of its lock. */
+  boolean isQueued() {
+    return lock == null && queued != null;
+  }
+
   private boolean waits() {
     return !wish.longestWait().isZero();
   }

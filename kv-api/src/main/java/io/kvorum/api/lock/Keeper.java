@@ -83,6 +83,7 @@ final class Keeper implements SkippedTime.Renewer {
   private final Map<Loss, List<String>> losses = new EnumMap<>(Loss.class);
   private @Nullable RuntimeException trouble;
   private long troubleAt;
+  private long announcementsChecked;
   private boolean isEnding;
 
   Keeper(ReplicatedKv kv, Duration timeToLive) {
@@ -98,6 +99,7 @@ final class Keeper implements SkippedTime.Renewer {
     thread.setRemoveOnCancelPolicy(true);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     this.transactions = new TransactionChannel(this, kv, log);
+    this.announcementsChecked = now();
     skipped.add(this);
     var unused = later(tickNanos, this::tick);
   }
@@ -373,6 +375,12 @@ final class Keeper implements SkippedTime.Renewer {
       }
       if (entry.channel instanceof LogChannel channel) {
         inUse.add(channel);
+        if (!entry.isSending
+            && entry instanceof Claim claim
+            && claim.isQueued()
+            && hasMoved(entry)) {
+          send(entry); // the former group sends it on, and would not wake it
+        }
       } else if (entry.channel != null
           && !entry.isSending
           && (isRenewalDue(entry.sent, now) || hasMoved(entry))) {
@@ -380,6 +388,10 @@ final class Keeper implements SkippedTime.Renewer {
       }
     }
     inUse.forEach(channel -> channel.renew(now));
+    if (isRenewalDue(announcementsChecked, now)) {
+      announcementsChecked = now;
+      inUse.forEach(channel -> AnnouncedKey.check(this, entriesOf(channel)));
+    }
     handovers.rest();
   }
 

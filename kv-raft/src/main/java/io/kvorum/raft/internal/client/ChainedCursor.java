@@ -2,13 +2,14 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.MvccCursor;
+import io.kvorum.api.internal.FetchingCursor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Function;
 
 /** Walks over the parts of a range, one after the other, each in its group. */
-final class ChainedCursor implements MvccCursor {
+final class ChainedCursor implements MvccCursor, FetchingCursor {
 
   private final long ts;
   private final Deque<MvccCursor> cursors = new ArrayDeque<>();
@@ -38,6 +39,11 @@ final class ChainedCursor implements MvccCursor {
       cursors.remove().close();
     }
     return true;
+  }
+
+  @Override
+  public boolean hasFetchedMore() {
+    return FetchingCursor.hasFetchedMore(open());
   }
 
   private MvccCursor open() {

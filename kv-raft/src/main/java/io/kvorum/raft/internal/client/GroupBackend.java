@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** Runs transactions in one group: each body reads one snapshot. */
 public final class GroupBackend
@@ -18,8 +19,10 @@ public final class GroupBackend
   private final GroupClient group;
   private final GroupWrites writes;
   private final StoreId storeId;
+  private final Executor threads;
 
-  GroupBackend(GroupClient group, StoreId storeId) {
+  GroupBackend(GroupClient group, StoreId storeId, Executor threads) {
+    this.threads = threads;
     this.group = group;
     this.writes = group.writes();
     this.storeId = storeId;
@@ -98,7 +101,8 @@ public final class GroupBackend
   @Override
   public Run open(Snapshot start, Deadline deadline) {
     return new Run(
-        new OpenTransaction(group.store(), writes.checks(), start.readTs(), writes.scheduler()));
+        new OpenTransaction(
+            group.store(deadline), writes.checks(), start.readTs(), writes.scheduler()));
   }
 
   @Override
@@ -110,7 +114,14 @@ public final class GroupBackend
 
   @Override
   public Committer<Run> committer() {
-    return (run, request, deadline) -> writes.transaction(run.transaction(), request, deadline);
+    return (run, request, deadline) -> {
+      OpenTransaction open = run.transaction();
+      GroupWrites.Submitted tooOld = writes.makeReady(open, deadline);
+      return tooOld != null
+          ? tooOld
+          : new TransactionPart(group, open, threads)
+              .commitAlone(request.apply(open), outcome -> {}, deadline);
+    };
   }
 
   @Override

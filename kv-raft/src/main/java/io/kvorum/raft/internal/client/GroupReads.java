@@ -79,6 +79,16 @@ public class GroupReads {
         .thenApplyAsync(ts -> store.apply(deadline).getAt(key, ts), readers);
   }
 
+  /**
+   * The entries of those keys that have a value, from one state, in the order of the keys given.
+   */
+  public List<KeyValue> getAll(List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    serving.check();
+    return store
+        .apply(deadline)
+        .getAllAt(keys, await(timestamps.findAll(keys, options, deadline), deadline));
+  }
+
   public final @Nullable LargeValue openStream(byte[] key, ReadOptions options, Deadline deadline) {
     return large.in(store.apply(deadline)).open(key, await(find(key, options, deadline), deadline));
   }

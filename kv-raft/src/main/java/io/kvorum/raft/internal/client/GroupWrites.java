@@ -17,7 +17,6 @@ import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -34,7 +33,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -161,19 +159,6 @@ public final class GroupWrites {
   }
 
   /**
-   * Submits the reads and writes of a transaction.
-   *
-   * @param request builds the request, once the transaction is ready for the log
-   */
-  public Submitted transaction(
-      OpenTransaction open,
-      Function<OpenTransaction, TransactionRequest> request,
-      Deadline deadline) {
-    Submitted tooOld = makeReady(open, deadline);
-    return tooOld == null ? submit(new Request.OnePhase(request.apply(open)), deadline) : tooOld;
-  }
-
-  /**
    * Makes a transaction, or its part in this group, ready for the log: applies its updates if the
    * log cannot, and checks the expiries that it is about to write.
    *
@@ -237,7 +222,7 @@ public final class GroupWrites {
     return new Submitted(deadline, write::giveUp, write.reply().thenApply(this::committed));
   }
 
-  private Commit committed(Reply reply) {
+  Commit committed(Reply reply) {
     Commit commit = WriteResults.commit(reply.position(), reply.outcomes().get(0));
     noteOwn(commit.timestamp());
     return commit;

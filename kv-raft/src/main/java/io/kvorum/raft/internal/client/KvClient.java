@@ -23,6 +23,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
+import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.raft.internal.client.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.Router.Piece;
@@ -31,6 +32,8 @@ import io.kvorum.raft.internal.health.TimeObservers;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.txn.KeyOrder;
+import io.kvorum.raft.internal.txn.RunningBody;
 import io.kvorum.raft.observe.Call;
 import io.kvorum.store.ArgumentChecks;
 import java.io.InputStream;
@@ -38,7 +41,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -46,6 +51,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  * The replicated store with one timeout: checks each call, times it, and sends it to the groups
  * that hold its keys. A call for one group of many costs what it costs in a store of one group.
  */
-public final class KvClient implements ReplicatedKv, LeaseLog.Source {
+public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps {
 
   private static final byte[] NO_BYTES = {};
   private static final byte[] FIRST_KEY = {0};
@@ -89,6 +95,16 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
   /* For the steps of a call that is timed as a whole. */
   private KvClient within(Deadline deadline) {
     return new KvClient(router, threads, new TimeObservers(deadline.ticker()), timeout, deadline);
+  }
+
+  @Override
+  public ReplicatedKv withOneDeadline() {
+    return new KvClient(router, threads, times, timeout, deadline());
+  }
+
+  @Override
+  public long besideBody(LongSupplier write) {
+    return RunningBody.outside(write);
   }
 
   /* Times a call until its end, and then hands it to the threads for code of users. */
@@ -210,7 +226,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
         deadline,
         routing -> {
           Target target = call.target(routing);
-          return target == null
+          return target == null || !renewsLittle(call, routing, deadline)
               ? within(deadline).inTransaction(call)
               : call.result(submit(target, call, deadline).await(), target.reads(), deadline);
         });
@@ -225,12 +241,28 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
         () -> updateAsync(new UpdateCall(GroupWrites.copies(mutations), updates), deadline()));
   }
 
+  private static boolean renewsLittle(UpdateCall call, Router.Routing routing, Deadline deadline) {
+    List<byte[]> keys = call.renewedKeys();
+    return keys.isEmpty()
+        || UpdateCall.areShort(getAll(routing, keys, ReadOptions.linearizable(), deadline));
+  }
+
   private CompletableFuture<UpdateResult> updateAsync(UpdateCall call, Deadline deadline) {
+    return call.renewedKeys().isEmpty()
+        ? updateAsync(call, true, deadline)
+        : CompletableFuture.supplyAsync(
+                () -> router.call(deadline, routing -> renewsLittle(call, routing, deadline)),
+                threads.background())
+            .thenCompose(isShort -> updateAsync(call, isShort, deadline));
+  }
+
+  private CompletableFuture<UpdateResult> updateAsync(
+      UpdateCall call, boolean suitsLog, Deadline deadline) {
     return router.callAsync(
         deadline,
         routing -> {
           Target target = call.target(routing);
-          return target == null
+          return target == null || !suitsLog
               ? within(deadline).inTransactionAsync(call)
               : submit(target, call, deadline)
                   .commit()
@@ -285,7 +317,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
                 GroupWrites.Submitted whole = deleteWhole(routing, prefix, deadline);
                 return whole == null
                     ? CompletableFuture.supplyAsync(
-                        () -> deleteEach(prefix, deadline), threads.users())
+                        () -> deleteEach(prefix, deadline), threads.background())
                     : whole.commit();
               });
         });
@@ -427,32 +459,41 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
         });
   }
 
-  /* Each key counts as a get. */
   @Override
-  public List<KeyValue> getAll(Collection<byte[]> keys, ReadOptions options) {
-    ArgumentChecks.notNull(keys, "keys");
+  public List<KeyValue> getAll(Collection<byte[]> given, ReadOptions options) {
+    ArgumentChecks.notNull(given, "keys");
     ArgumentChecks.notNull(options, "options");
-    keys.forEach(ArgumentChecks::readKey);
-    if (keys.isEmpty()) {
+    given.forEach(ArgumentChecks::readKey);
+    if (given.isEmpty()) {
       return List.of();
     }
+    List<byte[]> keys = List.copyOf(given);
     Deadline deadline = deadline();
-    KvClient steps = new KvClient(router, threads, times, timeout, deadline);
-    if (options instanceof ReadOptions.At) {
-      return steps.getEach(keys, options);
-    }
-    List<KeyRange> ranges = keys.stream().map(KeyRange::only).toList();
-    ToLongFunction<byte[]> moment =
-        router.call(deadline, routing -> routing.snapshotOf(ranges, options, deadline));
-    List<KeyValue> found = new ArrayList<>(keys.size());
-    for (byte[] key : keys) {
-      found.addAll(steps.getEach(List.of(key), ReadOptions.at(moment.applyAsLong(key))));
-    }
-    return found;
+    return times.time(
+        Call.GET, () -> router.call(deadline, routing -> getAll(routing, keys, options, deadline)));
   }
 
-  private List<KeyValue> getEach(Collection<byte[]> keys, ReadOptions moment) {
-    return ReplicatedKv.super.getAll(keys, moment);
+  private static List<KeyValue> getAll(
+      Router.Routing routing, List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    Map<GroupReads, List<byte[]>> groups = new LinkedHashMap<>();
+    keys.forEach(
+        key ->
+            groups
+                .computeIfAbsent(routing.readsOf(key, options), first -> new ArrayList<>())
+                .add(key));
+    if (groups.size() == 1) {
+      return groups.keySet().iterator().next().getAll(keys, options, deadline);
+    }
+    ToLongFunction<byte[]> moment =
+        options instanceof ReadOptions.At at
+            ? key -> at.timestamp()
+            : routing.snapshotOf(keys.stream().map(KeyRange::only).toList(), options, deadline);
+    List<KeyValue> found = new ArrayList<>();
+    groups.forEach(
+        (reads, own) ->
+            found.addAll(
+                reads.getAll(own, ReadOptions.at(moment.applyAsLong(own.get(0))), deadline)));
+    return KeyOrder.of(keys, found);
   }
 
   @Override
@@ -633,7 +674,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source {
               ? pieces.get(0).reads().scanAsync(range, reverse, limit, options, deadline)
               : CompletableFuture.supplyAsync(
                   () -> within(deadline).read(range, reverse, limit, options, kind),
-                  threads.users());
+                  threads.background());
         });
   }
 

@@ -56,7 +56,8 @@ public final class SingleGroup implements Router, Router.Routing, Router.Target 
     this.threads = threads;
     this.observation = observation;
     this.transactions =
-        new Transactions(new GroupBackend(group, storeId), threads, observation.counts());
+        new Transactions(
+            new GroupBackend(group, storeId, threads.background()), threads, observation.counts());
     this.leases =
         new StoreLeases(owner, group.serving(), observation.lostLeases(), skipped, group.writes());
   }

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.Commit;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.Update;
@@ -46,6 +47,22 @@ final class UpdateCall {
     return mutations;
   }
 
+  /** The keys whose expiry the write renews. */
+  List<byte[]> renewedKeys() {
+    return updates.stream()
+        .filter(update -> update.kind() == Update.Kind.EXPIRE)
+        .map(Update::key)
+        .toList();
+  }
+
+  /**
+   * Whether the log may renew these values. A new expiry rewrites the whole value, and only a
+   * transaction counts those bytes against the limits.
+   */
+  static boolean areShort(List<KeyValue> values) {
+    return values.stream().mapToLong(KeyValue::valueLength).sum() <= EXPECTED_BYTES;
+  }
+
   /** The one group whose log can apply the whole write; null if it must be a transaction. */
   Router.@Nullable Target target(Router.Routing routing) {
     List<Mutation> keys = new ArrayList<>(mutations);
@@ -58,16 +75,11 @@ final class UpdateCall {
     return updates;
   }
 
-  /**
-   * Whether the log of this group can apply the write. If not, the write must be a transaction. A
-   * new expiry rewrites the whole value, and only a transaction counts those bytes against the
-   * limits.
-   */
+  /** Whether the log of this group can apply the write. If not, the write must be a transaction. */
   private boolean suits(GroupWrites writes) {
     return !updates.isEmpty()
         && updates.size() <= InterpreterLimits.WRITE_UPDATES
         && updates.stream().mapToLong(update -> update.expected().length).sum() <= EXPECTED_BYTES
-        && updates.stream().noneMatch(update -> update.kind() == Update.Kind.EXPIRE)
         && writes.appliesUpdates();
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
@@ -11,6 +12,7 @@ import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -71,6 +73,11 @@ public final class WholeGroupReads extends GroupReads {
   public CompletableFuture<byte @Nullable []> getAsync(
       byte[] key, ReadOptions options, Deadline deadline) {
     return checkedAsync(reads.getAsync(key, options, deadline));
+  }
+
+  @Override
+  public List<KeyValue> getAll(List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    return checked(() -> reads.getAll(keys, options, deadline));
   }
 
   @Override

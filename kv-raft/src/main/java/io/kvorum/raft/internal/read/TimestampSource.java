@@ -36,6 +36,12 @@ public interface TimestampSource {
     return find(options, deadline);
   }
 
+  /** The timestamp for a read of these keys alone. */
+  default CompletableFuture<Long> findAll(
+      List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    return find(options, deadline);
+  }
+
   /** The timestamp for a read of this key alone. */
   default CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
     return find(options, deadline);

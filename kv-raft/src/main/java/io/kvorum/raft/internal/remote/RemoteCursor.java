@@ -7,6 +7,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.KvException;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.FetchingCursor;
 import io.kvorum.raft.internal.client.Ranges;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.EntryProto;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Walks over a range of a remote group, page by page. The member that gave the first page keeps the
  * state pinned. If that fails, any member goes on at the same timestamp, within the retention.
  */
-final class RemoteCursor implements MvccCursor {
+final class RemoteCursor implements MvccCursor, FetchingCursor {
 
   private static final int FIRST_PAGE = 256;
   private static final int FULL_PAGE = 10_000;
@@ -166,6 +167,11 @@ final class RemoteCursor implements MvccCursor {
     }
     current = page.poll();
     return current != null;
+  }
+
+  @Override
+  public boolean hasFetchedMore() {
+    return !page.isEmpty();
   }
 
   private EntryProto now() {

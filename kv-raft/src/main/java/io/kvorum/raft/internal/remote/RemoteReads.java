@@ -51,6 +51,11 @@ final class RemoteReads extends GroupReads {
     return ask(key, options, deadline).thenApply(this::value);
   }
 
+  @Override
+  public List<KeyValue> getAll(List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    return new RemoteKeys(members, keys, deadline).read(timestamps, options);
+  }
+
   private CompletableFuture<Failover.Answered> ask(
       byte[] key, ReadOptions options, Deadline deadline) {
     return members.read(

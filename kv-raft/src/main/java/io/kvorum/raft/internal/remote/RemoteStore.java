@@ -72,6 +72,11 @@ final class RemoteStore implements StoreReader {
   }
 
   @Override
+  public List<KeyValue> getAllAt(List<byte[]> keys, long ts) {
+    return new RemoteKeys(members, keys, ofQuestion.get()).readAt(ts);
+  }
+
+  @Override
   public @Nullable LargeReference largeAt(byte[] key, long ts) {
     return version(key, ts)
         .filter(Protos::isLarge)

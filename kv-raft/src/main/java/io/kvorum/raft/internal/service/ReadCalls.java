@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.service;
 
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeReference;
 import io.kvorum.api.LargeValueException;
 import io.kvorum.api.MvccCursor;
@@ -82,10 +83,7 @@ public final class ReadCalls implements AutoCloseable {
     dispatcher.onCall(
         KindCase.TIMESTAMP,
         call -> find(call.getTimestamp(), null).thenApply(ts -> at(ts).build()));
-    dispatcher.onCall(
-        KindCase.GET,
-        (call, caller) ->
-            read(caller, call.getGet(), call.getGet().getKey().toByteArray(), this::get));
+    dispatcher.onCall(KindCase.GET, (call, caller) -> get(caller, call.getGet()));
     dispatcher.onCall(
         KindCase.SCAN,
         (call, caller) -> read(caller, call.getScan(), null, (read, ts) -> scan(caller, read, ts)));
@@ -154,6 +152,12 @@ public final class ReadCalls implements AutoCloseable {
             });
   }
 
+  private CompletableFuture<ResultProto> get(Caller caller, ReadProto read) {
+    return read.getKeyListCount() == 0
+        ? read(caller, read, read.getKey().toByteArray(), this::get)
+        : read(caller, read, null, this::getAll);
+  }
+
   private CompletableFuture<Long> find(ReadProto read, byte @Nullable [] key) {
     if (Protos.isApplied(read)) {
       return reach(read);
@@ -163,6 +167,9 @@ public final class ReadCalls implements AutoCloseable {
     Deadline deadline = Dispatcher.deadline(read.getTimeoutMillis(), scheduler);
     if (key != null) {
       return source.find(key, options, deadline);
+    } else if (read.getKeyListCount() > 0) {
+      return source.findAll(
+          read.getKeyListList().stream().map(ByteString::toByteArray).toList(), options, deadline);
     } else if (read.getRangesCount() > 0) {
       List<KeyRange> ranges = read.getRangesList().stream().map(Protos::range).toList();
       return source.find(ranges, options, deadline);
@@ -205,6 +212,24 @@ public final class ReadCalls implements AutoCloseable {
       LargeReference large = Objects.requireNonNull(store.largeAt(key, ts));
       return at(ts).addEntries(large(read.getKey(), large.length()).setLargeId(large.id()));
     }
+  }
+
+  private ResultProto.Builder getAll(ReadProto read, long ts) {
+    ResultProto.Builder page = at(ts);
+    int keys = 0;
+    for (long bytes = 0; keys < read.getKeyListCount() && bytes < PAGE_BYTES; keys++) {
+      ByteString key = read.getKeyList(keys);
+      for (KeyValue found : store.getAllAt(List.of(key.toByteArray()), ts)) {
+        EntryProto entry =
+            (found.isLarge()
+                    ? large(key, found.valueLength())
+                    : EntryProto.newBuilder().setKey(key).setValue(Protos.bytes(found.value())))
+                .build();
+        bytes += entry.getSerializedSize();
+        page.addEntries(entry);
+      }
+    }
+    return page.setKeysRead(keys);
   }
 
   private ResultProto.Builder record(ReadProto read, long ts) {

@@ -99,7 +99,8 @@ final class Catalog {
     return first
         .timestamps()
         .find(ReadOptions.linearizable(), deadline)
-        .thenApplyAsync(applied -> load(), first.isLocal() ? Runnable::run : threads);
+        .thenApplyAsync(
+            applied -> load(first.store(deadline)), first.isLocal() ? Runnable::run : threads);
   }
 
   /** Waits for the newest version. */

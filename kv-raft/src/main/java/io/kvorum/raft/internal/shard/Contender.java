@@ -10,10 +10,10 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.Committer;
 import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.client.TransactionPart;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.submit.PendingWrite;
 import io.kvorum.raft.internal.txn.DistributedTransaction;
 import io.kvorum.raft.internal.txn.OpenTransaction;
 import java.util.Collection;
@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -87,28 +88,27 @@ final class Contender implements Committer<DistributedTransaction> {
         (shard, part) ->
             shard.writes().hasLevel(Request.PRIORITY_LEVEL) ? part.with(priority) : part);
     return followed(
-        parts.size() == 1 ? inOnePhase(parts, deadline) : inTwoPhases(run, parts, deadline),
+        parts.size() == 1 ? inOnePhase(run, parts, deadline) : inTwoPhases(run, parts, deadline),
         parts.keySet());
   }
 
   private GroupWrites.Submitted inOnePhase(
-      Map<Shard, TransactionRequest> parts, Deadline deadline) {
+      DistributedTransaction run, Map<Shard, TransactionRequest> parts, Deadline deadline) {
     Shard shard = parts.keySet().iterator().next();
-    PendingWrite write =
-        shard.writes().carryOut(new Request.OnePhase(parts.values().iterator().next()), deadline);
     return GroupIds.ofAll(
-        new GroupWrites.Submitted(
-            deadline,
-            write::giveUp,
-            write
-                .reply()
-                .thenApply(
-                    reply -> {
-                      Outcome outcome = reply.outcomes().get(0);
-                      ended(parts.values(), outcome);
-                      return WriteResults.commit(reply.position(), outcome);
-                    })),
+        partIn(shard, run)
+            .commitAlone(
+                parts.values().iterator().next(),
+                outcome -> ended(parts.values(), outcome),
+                deadline),
         shard);
+  }
+
+  private TransactionPart partIn(Shard shard, DistributedTransaction run) {
+    return new TransactionPart(
+        shard.access(),
+        Objects.requireNonNull(run.parts().get(shard.name())),
+        shards.threads().background());
   }
 
   /* A part that has read nothing needs no check of versions, unless the body was told its timestamp. */
@@ -123,7 +123,12 @@ final class Contender implements Committer<DistributedTransaction> {
                 : part);
     TwoPhaseCommit commit =
         new TwoPhaseCommit(
-            parts, run.hasListener(), refusal -> ended(parts.values(), refusal), settled, deadline);
+            parts,
+            shard -> partIn(shard, run),
+            run.hasListener(),
+            refusal -> ended(parts.values(), refusal),
+            settled,
+            deadline);
     sent = commit.sent();
     return commit.submit();
   }

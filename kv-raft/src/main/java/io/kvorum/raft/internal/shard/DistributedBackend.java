@@ -19,6 +19,7 @@ import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.store.ArgumentChecks;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -107,7 +108,7 @@ final class DistributedBackend
 
     @Override
     public StoreReader store(String group) {
-      return shards.get(group).store();
+      return shards.get(group).access().store(deadline);
     }
 
     @Override
@@ -156,10 +157,10 @@ final class DistributedBackend
     return newest(start, run, deadline)
         .thenComposeAsync( // it may ask other nodes
             newest ->
-                !newest.equals(start) || isHeld(run)
+                !newest.equals(start) || isHeld(run, deadline)
                     ? CompletableFuture.completedFuture(newest)
                     : moved(start, deadline),
-            shards.threads().users())
+            shards.threads().background())
         .exceptionallyCompose(
             error ->
                 WrongShardException.isReasonOf(error)
@@ -229,13 +230,17 @@ final class DistributedBackend
   }
 
   /* Whether each group did hold the keys that were read there. */
-  private boolean isHeld(DistributedTransaction run) {
+  private boolean isHeld(DistributedTransaction run, Deadline deadline) {
     return run.parts().entrySet().stream()
         .allMatch(
             part -> {
-              OwnedRanges held = shards.get(part.getKey()).held();
-              long readTs = part.getValue().readTimestamp();
-              return keysRead(part.getValue()).allMatch(keys -> held.areReadable(keys, readTs));
+              Shard shard = shards.get(part.getKey());
+              List<KeyRange> read = keysRead(part.getValue()).toList();
+              return read.isEmpty()
+                  || shard
+                      .held()
+                      .areReadable(
+                          read, part.getValue().readTimestamp(), shard.access().store(deadline));
             });
   }
 

@@ -26,7 +26,8 @@ final class OwnedRanges {
     return stamp(store);
   }
 
-  private static long stamp(StoreReader store) {
+  /** The stamp in the store as a call sees it. */
+  static long stamp(StoreReader store) {
     return StateReads.twoPhases(store).holdingsTs();
   }
 
@@ -35,7 +36,8 @@ final class OwnedRanges {
     return now(store);
   }
 
-  private Optional<Holdings> now(StoreReader seen) {
+  /** The holdings in the store as a call sees it. */
+  Optional<Holdings> now(StoreReader seen) {
     StateReads.Held last = known;
     if (last == null || last.stamp() != stamp(seen)) {
       last = StateReads.held(seen);

@@ -79,7 +79,13 @@ final class ShardTimestamps implements TimestampSource {
 
   @Override
   public CompletableFuture<Long> find(KeyRange keys, ReadOptions options, Deadline deadline) {
-    return ofHeld(keys, find(List.of(keys), options, deadline));
+    return ofHeld(List.of(keys), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> findAll(
+      List<byte[]> keys, ReadOptions options, Deadline deadline) {
+    return ofHeld(keys.stream().map(KeyRange::only).toList(), options, deadline);
   }
 
   @Override
@@ -92,13 +98,15 @@ final class ShardTimestamps implements TimestampSource {
    * The group has reached the timestamp, and has applied every commit from before the read began.
    * If the group holds the keys after that, no other group had taken them then.
    */
-  private CompletableFuture<Long> ofHeld(KeyRange keys, CompletableFuture<Long> found) {
+  private CompletableFuture<Long> ofHeld(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    CompletableFuture<Long> found = find(keys, options, deadline);
     OwnedRanges known = held;
     return known == null
         ? found
         : found.thenApply(
             ts -> {
-              if (!known.areReadable(keys, ts)) {
+              if (!known.areReadable(keys, ts, group.store())) {
                 throw WrongShardException.forCaller();
               }
               return ts;

@@ -7,6 +7,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Routes;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.Holdings;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -51,13 +52,14 @@ final class StrayKeys {
   }
 
   private static void refuseAny(Shard shard, KeyRange keys, String harm, Deadline deadline) {
+    StoreReader store = shard.access().store(deadline);
     while (true) {
-      long stamp = shard.held().stamp();
+      long stamp = OwnedRanges.stamp(store);
       Optional<byte[]> stray = first(shard, keys, deadline);
       if (stray.isEmpty()) {
         return;
       }
-      if (shard.held().stamp() == stamp) { // else it may be a key of a move that is under way
+      if (OwnedRanges.stamp(store) == stamp) { // else it may be a key of a move that is under way
         throw new InvalidArgumentException(
             "group "
                 + shard.name()
@@ -76,12 +78,14 @@ final class StrayKeys {
   /* The first key of the range that the holdings of the group do not account for. */
   private static Optional<byte[]> first(Shard shard, KeyRange keys, Deadline deadline) {
     long ts = RangeMigration.settle(shard, deadline);
+    StoreReader store = shard.access().store(deadline);
     List<KeyRange> gaps = List.of(keys);
-    for (Holdings.Part part : shard.held().now().map(held -> held.within(keys)).orElse(List.of())) {
+    for (Holdings.Part part :
+        shard.held().now(store).map(held -> held.within(keys)).orElse(List.of())) {
       gaps = gaps.stream().flatMap(gap -> RouteTable.without(gap, part.range()).stream()).toList();
     }
     return gaps.stream()
-        .flatMap(gap -> shard.access().store(deadline).scanAt(gap, 1, ts).stream())
+        .flatMap(gap -> store.scanAt(gap, 1, ts).stream())
         .map(KeyValue::key)
         .findFirst();
   }

@@ -17,6 +17,7 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.Committer;
 import io.kvorum.raft.internal.client.GroupWrites;
+import io.kvorum.raft.internal.client.TransactionPart;
 import io.kvorum.raft.internal.client.WriteResults;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -35,6 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +79,7 @@ final class TwoPhaseCommit {
   private static final Backoff BACKOFF = Backoff.ofMillis(1, 16);
 
   private final Map<Shard, TransactionRequest> parts;
+  private final Function<Shard, TransactionPart> runs;
   private final List<Shard> groups; // in the order of locking
   private final Shard coordinator;
   private final List<Shard> participants;
@@ -89,6 +92,7 @@ final class TwoPhaseCommit {
   private final long earlierTs; // of the coordinator, before any group has prepared
   private final long begun;
   private final AtomicLong lifeMillis = new AtomicLong(Long.MAX_VALUE); // the shortest
+  private final Map<String, Long> preparedTs = new ConcurrentHashMap<>();
   private final Set<String> mayBePrepared = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
   private final CompletableFuture<Boolean> inDoubt = new CompletableFuture<>();
@@ -99,26 +103,28 @@ final class TwoPhaseCommit {
   private boolean givenUp;
 
   /**
-   * @param parts at least two, one of which writes; in the order of locking, which is by falling
-   *     names of their groups
+   * @param parts at least two; in the order of locking, which is by falling names of their groups
+   * @param runs gives the part of the run in a group
    * @param needsTimestamp whether the caller is told the commit
    * @param refused is called with the outcome with which a group has ended the transaction
    */
   TwoPhaseCommit(
       Map<Shard, TransactionRequest> parts,
+      Function<Shard, TransactionPart> runs,
       boolean needsTimestamp,
       Consumer<Outcome> refused,
       SettledBatches settled,
       Deadline deadline) {
     this.begun = deadline.ticker().nanos();
     this.parts = new LinkedHashMap<>(parts);
+    this.runs = runs;
     this.groups = List.copyOf(parts.keySet());
     Shard lastWriter =
         parts.entrySet().stream()
             .filter(part -> !part.getValue().writesNothing())
             .map(Map.Entry::getKey)
             .reduce((earlier, later) -> later)
-            .orElseThrow();
+            .orElse(groups.get(groups.size() - 1)); // its updates have changed nothing
     this.coordinator = lastWriter;
     this.participants =
         groups.stream().filter(shard -> !shard.name().equals(lastWriter.name())).toList();
@@ -207,6 +213,7 @@ final class TwoPhaseCommit {
             return Optional.of(new Refusal(shard, unprepared(CompletionCause.of(error)), null));
           } else if (reply.outcomes().get(0) instanceof Outcome.Prepared prepared) {
             long unused = lifeMillis.accumulateAndGet(prepared.lifeMillis(), Math::min);
+            preparedTs.put(shard.name(), prepared.preparedTs());
             if (!isParticipant(shard)) {
               coordinatorsTs = prepared.preparedTs();
             }
@@ -425,8 +432,13 @@ final class TwoPhaseCommit {
   private CompletableFuture<Commit> tellParticipants(Commit decided) {
     CompletableFuture<Commit> whole =
         commitParticipants(decided.timestamp()).thenApply(ts -> new Commit(ts, decided.position()));
-    if (needsTimestamp) { // one below the commit of a part would promise that reads at it show the
-      // write
+    if (needsTimestamp) { // a timestamp below the commit of a part would not show that part
+      for (Shard shard : groups) {
+        long appliedTs = preparedTs.getOrDefault(shard.name(), decided.timestamp());
+        whole =
+            whole.thenCombine(
+                runs.apply(shard).readNumbers(appliedTs, deadline), (commit, read) -> commit);
+      }
       return deadline
           .ticker()
           .orTimeout(whole, deadline.remainingNanos(), TimeUnit.NANOSECONDS)

@@ -6,26 +6,31 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.LargeValueException;
+import io.kvorum.api.Mutation;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.DeferredUpdates;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A transaction over several groups while its body runs: a part in each group that it touches. It
  * belongs to the thread that made it, see {@link BodyThread}.
  */
-public final class DistributedTransaction implements Transaction, TransactionView {
+public final class DistributedTransaction implements Transaction, DeferredUpdates, TransactionView {
 
   /** Where a transaction reads. */
   public interface Snapshots {
@@ -121,6 +126,19 @@ public final class DistributedTransaction implements Transaction, TransactionVie
   }
 
   @Override
+  public List<KeyValue> getAll(Collection<byte[]> keys) {
+    thread.check();
+    ArgumentChecks.notNull(keys, "keys");
+    keys.forEach(ArgumentChecks::readKey);
+    Map<String, List<byte[]>> groups = new TreeMap<>();
+    keys.forEach(
+        key -> groups.computeIfAbsent(routes.groupOf(key), first -> new ArrayList<>()).add(key));
+    List<KeyValue> found = new ArrayList<>();
+    groups.forEach((group, own) -> found.addAll(part(group).getAll(own)));
+    return KeyOrder.of(keys, found);
+  }
+
+  @Override
   public List<KeyValue> scan(KeyRange range, int limit) {
     thread.check();
     ArgumentChecks.range(range);
@@ -175,6 +193,11 @@ public final class DistributedTransaction implements Transaction, TransactionVie
   public boolean update(Update update) {
     ArgumentChecks.notNull(update, "update");
     return partOf(update.key()).update(update);
+  }
+
+  @Override
+  public Supplier<Mutation> defer(List<Update> updates) {
+    return partOf(updates.get(0).key()).defer(updates);
   }
 
   @Override

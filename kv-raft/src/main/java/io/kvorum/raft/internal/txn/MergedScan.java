@@ -4,10 +4,11 @@ package io.kvorum.raft.internal.txn;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KeyValue;
 import io.kvorum.api.Mutation;
-import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableMap;
@@ -31,21 +32,27 @@ final class MergedScan {
     List<KeyValue> found = new ArrayList<>();
     Iterator<Mutation> writes = own.values().iterator();
     Mutation write = next(writes);
-    try (MvccCursor cursor = store.openCursor(range, readTs, false)) {
-      boolean stored = cursor.next();
-      while (found.size() < limit && (stored || write != null)) {
-        int order = write == null ? -1 : stored ? compare(cursor, write) : 1;
-        if (order < 0) {
-          found.add(cursor.entry());
-          stored = cursor.next();
-        } else if (write != null) {
-          byte[] value = visible(write, readTs);
-          if (value != null) {
-            found.add(new KeyValue(write.key().clone(), value.clone()));
-          }
-          stored = order == 0 ? cursor.next() : stored;
-          write = next(writes);
+    Stored entries = new Stored(range, limit);
+    while (found.size() < limit) {
+      KeyValue stored = entries.peek();
+      if (stored == null && write == null) {
+        break;
+      }
+      int order =
+          write == null
+              ? -1
+              : stored == null ? 1 : Arrays.compareUnsigned(stored.key(), write.key());
+      if (order < 0) {
+        found.add(entries.take());
+      } else if (write != null) {
+        byte[] value = visible(write, readTs);
+        if (value != null) {
+          found.add(new KeyValue(write.key().clone(), value.clone()));
         }
+        if (order == 0) {
+          KeyValue unused = entries.take();
+        }
+        write = next(writes);
       }
     }
     return found;
@@ -60,11 +67,41 @@ final class MergedScan {
     return expireAt == 0 || expireAt > readTs ? put.value() : null;
   }
 
-  private static int compare(MvccCursor cursor, Mutation write) {
-    return Arrays.compareUnsigned(cursor.key(), write.key());
-  }
-
   private static @Nullable Mutation next(Iterator<Mutation> writes) {
     return writes.hasNext() ? writes.next() : null;
+  }
+
+  /**
+   * The stored entries, in pages. The first page has as many as the scan wants. Own deletes may
+   * hide them, so each further page is twice as long.
+   */
+  private final class Stored {
+    private final Deque<KeyValue> page = new ArrayDeque<>();
+    private @Nullable KeyRange rest;
+    private int pageSize;
+
+    Stored(KeyRange range, int limit) {
+      this.rest = range;
+      this.pageSize = limit;
+    }
+
+    @Nullable KeyValue peek() {
+      KeyRange range = rest;
+      if (page.isEmpty() && range != null) {
+        page.addAll(store.scanAt(range, pageSize, readTs));
+        rest =
+            page.size() < pageSize
+                ? null
+                : new KeyRange(
+                    Arrays.copyOf(page.getLast().key(), page.getLast().key().length + 1),
+                    range.end());
+        pageSize = (int) Math.min(2L * pageSize, Integer.MAX_VALUE);
+      }
+      return page.peek();
+    }
+
+    KeyValue take() {
+      return page.remove();
+    }
   }
 }

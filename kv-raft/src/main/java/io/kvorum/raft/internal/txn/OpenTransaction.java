@@ -12,6 +12,7 @@ import io.kvorum.api.MvccCursor;
 import io.kvorum.api.StoreReader;
 import io.kvorum.api.Transaction;
 import io.kvorum.api.Update;
+import io.kvorum.api.internal.DeferredUpdates;
 import io.kvorum.fsm.interpret.InterpreterLimits;
 import io.kvorum.fsm.wire.LargeCopy;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -19,13 +20,17 @@ import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * and a call of another thread while the body runs is reported by {@link #checkUnspoilt}, too; (4)
  * no key is in both {@link #writes} and {@link #deferred}.
  */
-public final class OpenTransaction implements Transaction {
+public final class OpenTransaction implements Transaction, DeferredUpdates {
 
   private static final byte[] NOTHING = {};
 
@@ -61,6 +66,11 @@ public final class OpenTransaction implements Transaction {
       new TreeMap<>(Arrays::compareUnsigned);
 
   private int deferredCount;
+
+  /**
+   * For each key of {@link #defer}, the state that its updates met; null while that is not known.
+   */
+  private final Map<byte[], @Nullable Mutation> met = new TreeMap<>(Arrays::compareUnsigned);
 
   /** The own writes whose expiry is that of the stored value, which the body has read. */
   private final Set<byte[]> keptExpiries = new TreeSet<>(Arrays::compareUnsigned);
@@ -183,6 +193,23 @@ public final class OpenTransaction implements Transaction {
   }
 
   @Override
+  public List<KeyValue> getAll(Collection<byte[]> keys) {
+    thread.check();
+    ArgumentChecks.notNull(keys, "keys");
+    keys.forEach(ArgumentChecks::readKey);
+    keys.forEach(this::resolve);
+    Set<byte[]> stored = new TreeSet<>(Arrays::compareUnsigned);
+    List<byte[]> own = new ArrayList<>();
+    keys.forEach(key -> (writes.containsKey(key) ? own : stored).add(key));
+    List<byte[]> unread = stored.stream().filter(key -> !readKeys.contains(key)).toList();
+    checkRoom(unread.size(), unread.stream().mapToLong(key -> key.length).sum());
+    unread.forEach(this::read);
+    List<KeyValue> found = new ArrayList<>(Transaction.super.getAll(own));
+    found.addAll(store.getAllAt(List.copyOf(stored), readTs));
+    return KeyOrder.of(keys, found);
+  }
+
+  @Override
   public long expireAt(byte[] key) {
     thread.check();
     ArgumentChecks.readKey(key);
@@ -214,6 +241,26 @@ public final class OpenTransaction implements Transaction {
     return apply(key, List.of(update));
   }
 
+  @Override
+  public Supplier<Mutation> defer(List<Update> updates) {
+    thread.check();
+    byte[] key = updates.get(0).key();
+    resolve(key);
+    met.put(key, writes.containsKey(key) || readKeys.contains(key) ? current(key) : null);
+    updates.forEach(this::update);
+    return () -> Objects.requireNonNull(met.get(key));
+  }
+
+  /** The keys of {@link #defer} whose updates are left to the log. */
+  public List<byte[]> deferredKeys() {
+    return met.keySet().stream().filter(key -> met.get(key) == null).toList();
+  }
+
+  /** Notes the state that the log has found at one of the {@link #deferredKeys}. */
+  public void logFound(Mutation state) {
+    met.put(state.key(), state);
+  }
+
   /* The body is about to learn the value of a key, so the log can no longer choose it. */
   private void resolve(byte[] key) {
     List<Update> updates = deferred.get(key);
@@ -226,6 +273,7 @@ public final class OpenTransaction implements Transaction {
   private boolean apply(byte[] key, List<Update> updates) {
     boolean isExpiryKept = !writes.containsKey(key) || keptExpiries.contains(key);
     Mutation before = current(key);
+    met.replace(key, null, before);
     Mutation after = before;
     for (Update update : updates) {
       after = update.applyTo(after);

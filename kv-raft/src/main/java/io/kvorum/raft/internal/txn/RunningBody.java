@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.txn;
 
 import io.kvorum.api.Transaction;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,19 @@ public record RunningBody(
         INNERMOST.remove();
       } else {
         INNERMOST.set(outer);
+      }
+    }
+  }
+
+  /** Makes a call as if no body ran in this thread. */
+  public static long outside(LongSupplier call) {
+    RunningBody body = INNERMOST.get();
+    INNERMOST.remove();
+    try {
+      return call.getAsLong();
+    } finally {
+      if (body != null) {
+        INNERMOST.set(body);
       }
     }
   }
