@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Gates {
 
+  private final String self;
   private final Map<UUID, Group> groups = new ConcurrentHashMap<>();
   private final Map<UUID, VoteGate> gates = new ConcurrentHashMap<>();
   private final Map<UUID, Senders> senders = new ConcurrentHashMap<>();
@@ -24,6 +25,10 @@ public final class Gates {
   private record Group(VotingEligibility eligibility, Supplier<@Nullable UUID> history) {}
 
   private record Senders(Handshake handshake, Identities identities) {}
+
+  public Gates(String self) {
+    this.self = self;
+  }
 
   /**
    * Begins with a replica that accepts no message of this group.
@@ -79,12 +84,23 @@ public final class Gates {
   }
 
   /**
-   * The gate for an incoming message; null if its group is not here, or the sender has another
-   * history.
+   * The gate for an incoming message; null if its group is not here, the sender has another
+   * history, or the message is meant for another replica. Raft would answer that one, too, and the
+   * sender would count one replica as two.
    */
-  public @Nullable VoteGate gateFor(UUID group, String sender, @Nullable UUID history) {
+  public @Nullable VoteGate gateFor(
+      UUID group, String sender, String recipient, @Nullable UUID history) {
     UUID own = history(group);
-    if (own == null || history == null || own.equals(history)) {
+    if (!recipient.equals(self)) {
+      warnings.say(
+          "messages of replica "
+              + sender
+              + " are refused: they are meant for "
+              + recipient
+              + ", and this is "
+              + self);
+      return null;
+    } else if (own == null || history == null || own.equals(history)) {
       return gates.get(group);
     }
     warnings.say(

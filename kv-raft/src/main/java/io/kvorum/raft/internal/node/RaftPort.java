@@ -33,9 +33,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftPort {
 
+  private final String self;
   private final UUID firstId;
   private final Map<UUID, HostedGroup> groups = new ConcurrentHashMap<>();
-  private final Gates gates = new Gates();
+  private final Gates gates;
   private final NodeChecks checks = new NodeChecks();
   private final GroupCalls calls;
   private final Environment.Raft raft;
@@ -46,6 +47,8 @@ public final class RaftPort {
     NodeSettings settings = host.settings();
     ReplicaIdentity identity = host.directory().identity();
     Network network = settings.network();
+    this.self = host.id();
+    this.gates = new Gates(self);
     this.firstId = NodeSettings.idOf(settings.cluster());
     this.calls = new GroupCalls(settings);
     this.releaseHost = settings.transport().serve(settings.self().host());
@@ -133,7 +136,11 @@ public final class RaftPort {
 
   private CompletableFuture<PeerAnswer> answer(
       Addressed addressed, Caller caller, @Nullable UUID history) {
-    if (history != null && addressed.history() != null && !history.equals(addressed.history())) {
+    if (!addressed.recipient().isEmpty() && !addressed.recipient().equals(self)) {
+      return CompletableFuture.completedFuture(new PeerAnswer.OtherNode(self));
+    } else if (history != null
+        && addressed.history() != null
+        && !history.equals(addressed.history())) {
       calls.refused(addressed, caller.identity());
       return CompletableFuture.completedFuture(new PeerAnswer.OtherHistory());
     } else if (addressed.request() instanceof PeerRequest.Heartbeats beats) {

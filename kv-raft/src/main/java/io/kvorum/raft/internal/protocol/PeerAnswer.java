@@ -66,6 +66,9 @@ public sealed interface PeerAnswer {
   /** Nothing was done: the node has another history than the asker. */
   record OtherHistory() implements PeerAnswer {}
 
+  /** The request was meant for another node than the one at this address, which did nothing. */
+  record OtherNode(String id) implements PeerAnswer {}
+
   /** The request was carried out. */
   record Done() implements PeerAnswer {}
 

@@ -55,7 +55,8 @@ public final class Wire {
     RequestProto.Builder proto =
         RequestProto.newBuilder()
             .setHistory(id(addressed.history()))
-            .setGroup(id(addressed.group()));
+            .setGroup(id(addressed.group()))
+            .setRecipient(addressed.recipient());
     PeerRequest request = addressed.request();
     ByteString payload = ByteString.EMPTY;
     if (request instanceof PeerRequest.Submit submit) {
@@ -138,7 +139,8 @@ public final class Wire {
    */
   public static Addressed decodeRequest(ByteString message) throws IOException {
     RequestProto proto = parse(RequestProto.parser(), message);
-    return new Addressed(id(proto.getHistory()), id(proto.getGroup()), request(proto));
+    return new Addressed(
+        id(proto.getHistory()), id(proto.getGroup()), name(proto.getRecipient()), request(proto));
   }
 
   private static PeerRequest request(RequestProto proto) throws IOException {
@@ -277,6 +279,8 @@ public final class Wire {
       proto.setBlobStored(stored.busy());
     } else if (answer instanceof PeerAnswer.OtherHistory) {
       proto.setOtherHistory(true);
+    } else if (answer instanceof PeerAnswer.OtherNode other) {
+      proto.setOtherNode(other.id());
     } else {
       proto.setRefused(((PeerAnswer.Refused) answer).status());
     }
@@ -345,6 +349,7 @@ public final class Wire {
       case BLOB -> new PeerAnswer.BlobIs(proto.getPayload());
       case RESULT -> new PeerAnswer.Result(proto.getResult());
       case OTHER_HISTORY -> new PeerAnswer.OtherHistory();
+      case OTHER_NODE -> new PeerAnswer.OtherNode(name(proto.getOtherNode()));
       case KIND_NOT_SET ->
           throw new IOException("an answer of a kind that this release does not know");
     };

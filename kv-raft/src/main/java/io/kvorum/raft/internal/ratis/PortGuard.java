@@ -80,6 +80,7 @@ final class PortGuard implements ServerInterceptor {
     return gates.gateFor(
         SenderFields.group(header),
         header.getRequestorId().toStringUtf8(),
+        header.getReplyId().toStringUtf8(),
         SenderFields.history(header));
   }
 

@@ -131,7 +131,11 @@ final class PeerLink {
       return CompletableFuture.failedFuture(e);
     }
     // A copy: a caller that gives up completes the copy, and the answer is still to be counted.
-    return ask(connection, new Addressed(history, group, request), timeoutMillis).copy();
+    return ask(
+            connection,
+            new Addressed(history, group, peer.equals(address) ? "" : peer, request),
+            timeoutMillis)
+        .copy();
   }
 
   private CompletableFuture<PeerAnswer> ask(
@@ -240,12 +244,15 @@ final class PeerLink {
     } catch (IOException e) {
       throw new CompletionException(e);
     }
-    if (answer instanceof PeerAnswer.OtherHistory) {
-      noteTrouble(OTHER_HISTORY);
+    String stranger =
+        answer instanceof PeerAnswer.OtherNode other
+            ? "node " + other.id() + " answers at its address " + address
+            : answer instanceof PeerAnswer.OtherHistory ? OTHER_HISTORY : null;
+    noteTrouble(stranger);
+    if (stranger != null) {
       throw new CompletionException(
-          new NeverSentException(peer + " could not be reached: " + OTHER_HISTORY, null));
+          new NeverSentException(peer + " could not be reached: " + stranger, null));
     }
-    noteTrouble(null);
     return answer;
   }
 

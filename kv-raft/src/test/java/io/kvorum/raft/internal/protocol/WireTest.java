@@ -66,6 +66,7 @@ class WireTest {
           new PeerAnswer.Index(0),
           new PeerAnswer.Refused(Refusal.OVERLOADED, "why"),
           new PeerAnswer.OtherHistory(),
+          new PeerAnswer.OtherNode("n2"),
           new PeerAnswer.Done(),
           new PeerAnswer.Acquainted(7, true, false, true, false, 9),
           new PeerAnswer.Acquainted(7, false, false, true, true, 9),
@@ -110,7 +111,9 @@ class WireTest {
   void everyKindOfRequestArrivesAsItWas() throws IOException {
     for (PeerRequest request : REQUESTS) {
       for (Addressed sent :
-          List.of(new Addressed(null, null, request), new Addressed(ID, new UUID(0, 0), request))) {
+          List.of(
+              new Addressed(null, null, request),
+              new Addressed(ID, new UUID(0, 0), "n1", request))) {
         assertThat(Wire.decodeRequest(Wire.encode(sent))).isEqualTo(sent);
       }
     }

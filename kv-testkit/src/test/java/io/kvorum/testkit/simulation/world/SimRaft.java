@@ -154,7 +154,8 @@ final class SimRaft implements Environment.Raft, SimNetwork.Port {
       return;
     }
     SimReplica replica = groups.get(message.group());
-    VoteGate gate = gates().gateFor(message.group(), message.from(), message.history());
+    VoteGate gate =
+        gates().gateFor(message.group(), message.from(), message.to(), message.history());
     try {
       if (replica != null
           && replica.isAlive()

@@ -58,9 +58,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft of one replica, written to behave as Ratis does behind the seam: pre-votes, a timer that
- * sleeps through its timeout, joint consensus, and no check that a message is meant for this
- * replica. The real state machine applies its log, and the real vote gate guards it. {@link
- * SimLeader} is its other half.
+ * sleeps through its timeout, and joint consensus. The real state machine applies its log, and the
+ * real vote gate guards it. {@link SimLeader} is its other half.
  */
 final class SimReplica implements RaftGroup, RaftVoter {
 
