@@ -28,13 +28,6 @@ import org.jspecify.annotations.Nullable;
 /** The machines of one cluster, and the configuration that they share. */
 final class Deployment {
 
-  /** Hears of nodes that come and go. */
-  interface Observer {
-    default void started(Machine.Life life) {}
-
-    default void ended(Machine.Life life) {}
-  }
-
   private static final int SEEDS = 3;
 
   final Shape shape;
@@ -43,7 +36,7 @@ final class Deployment {
   final List<CompletableFuture<?>> closing = new ArrayList<>();
   Ledger ledger = new Ledger();
   String cluster = "kvorum";
-  Observer observer = new Observer() {};
+  final Callers callers = new Callers();
 
   private final Kernel kernel = Kernel.current();
   private final @Nullable Deployment copied;
@@ -119,14 +112,6 @@ final class Deployment {
   /** Whether a node is right to refuse its start. */
   boolean mayRefuse() {
     return copied != null;
-  }
-
-  void started(Machine.Life life) {
-    observer.started(life);
-  }
-
-  void ended(Machine.Life life) {
-    observer.ended(life);
   }
 
   Machine any() {

@@ -11,7 +11,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * The faults that may overlap in any way, also at a majority. Each one ends by itself, or at {@link
@@ -24,17 +23,13 @@ final class Faults {
   private final Kernel kernel = Kernel.current();
   private final Random random = kernel.random();
   private final Deployment deployment;
-  private final Supplier<List<String>> clients;
+  private final Clients clients;
   private final List<Kind> kinds = new ArrayList<>();
   private final List<Runnable> ends = new ArrayList<>();
   private boolean hasWrongClock;
 
-  /**
-   * Draws the kinds of this seed. A seed with few kinds strikes each of them often.
-   *
-   * @param clients the names of their machines
-   */
-  Faults(Deployment deployment, Supplier<List<String>> clients) {
+  /** Draws the kinds of this seed. A seed with few kinds strikes each of them often. */
+  Faults(Deployment deployment, Clients clients) {
     this.deployment = deployment;
     this.clients = clients;
     SimNetwork network = deployment.network;
@@ -51,6 +46,7 @@ final class Faults {
                         () -> {
                           var unused = machine.stop();
                         })),
+            new Kind("crash of a client", 1, machine -> crashClient()),
             new Kind("pause", 2, this::pause),
             new Kind("isolation", 2, machine -> cut(machine, others(machine), true, true)),
             new Kind("nothing reaches", 2, machine -> cut(machine, others(machine), true, false)),
@@ -124,6 +120,16 @@ final class Faults {
     return machine::start;
   }
 
+  private Runnable crashClient() {
+    List<String> all = clients.machines();
+    if (all.isEmpty()) {
+      return () -> {};
+    }
+    String machine = all.get(random.nextInt(all.size()));
+    clients.crash(machine);
+    return () -> clients.start(machine);
+  }
+
   private Runnable pause(Machine machine) {
     Machine.Life life = machine.life();
     if (life == null) {
@@ -134,7 +140,7 @@ final class Faults {
   }
 
   private List<String> others(Machine machine) {
-    List<String> others = new ArrayList<>(random.nextBoolean() ? clients.get() : List.of());
+    List<String> others = new ArrayList<>(random.nextBoolean() ? clients.machines() : List.of());
     deployment.machines.stream()
         .filter(other -> !other.equals(machine))
         .forEach(other -> others.add(other.name));

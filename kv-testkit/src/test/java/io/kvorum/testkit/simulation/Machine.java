@@ -130,8 +130,8 @@ final class Machine {
     } else {
       begun.started.complete(node);
       if (begun.equals(life)) {
-        deployment.started(begun);
-        supervise(begun, Objects.requireNonNull(node));
+        deployment.callers.started(begun.process, Objects.requireNonNull(node).kv());
+        supervise(begun, node);
       }
     }
   }
@@ -180,7 +180,7 @@ final class Machine {
       crash(false);
     } else if (ending != null) {
       life = null;
-      deployment.ended(ending);
+      deployment.callers.closing(ending.process);
       stopped =
           close(ending)
               .whenComplete(
@@ -206,7 +206,7 @@ final class Machine {
     }
     life = null;
     deployment.network.kill(ending.host.endpoint(), isSilent);
-    deployment.ended(ending);
+    deployment.callers.crashed(ending.process);
     try {
       ending.host.crash();
     } catch (IOException e) {

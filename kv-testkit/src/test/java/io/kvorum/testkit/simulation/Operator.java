@@ -41,15 +41,15 @@ final class Operator {
   private final Random random = kernel.random();
   private final Deployment deployment;
   private final Shape shape;
-  private final List<byte[]> splitKeys;
+  private final List<byte[]> splitKeys = Load.splitKeys();
   private final List<Procedure> procedures = new ArrayList<>();
   private final Set<String> drained = new TreeSet<>();
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
-  Operator(Deployment deployment, List<byte[]> splitKeys) {
+  Operator(Deployment deployment) {
     this.deployment = deployment;
     this.shape = deployment.shape;
-    this.splitKeys = splitKeys;
+
     add("transfer", true, this::transfer);
     add(
         "checkpoint",

@@ -2,11 +2,13 @@
 package io.kvorum.testkit.simulation;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.world.SimNetwork;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 
 /**
@@ -21,11 +23,21 @@ final class Scenario {
   private final Kernel kernel;
   private final Random random;
   private final Deployment deployment;
+  private final Clients clients;
+  private final Load load;
+  private final Operator operator;
+  private final Faults faults;
+  private final BadDays badDays;
 
   private Scenario(Kernel kernel) {
     this.kernel = kernel;
     this.random = kernel.random();
     this.deployment = new Deployment(Shape.draw(random), new SimNetwork(kernel));
+    this.clients = new Clients(deployment, deployment.callers);
+    this.load = new Load(kernel, deployment.callers);
+    this.operator = new Operator(deployment);
+    this.faults = new Faults(deployment, clients);
+    this.badDays = new BadDays(deployment);
   }
 
   static void run(Kernel kernel) {
@@ -34,36 +46,35 @@ final class Scenario {
 
   private void run() {
     kernel.note(deployment.shape.toString());
-    Operator operator =
-        new Operator(deployment, List.of(new byte[] {'a'}, new byte[] {'m'}, new byte[] {'z'}));
-    Faults faults = new Faults(deployment, List::of);
-    BadDays badDays = new BadDays(deployment);
-
     operator.setUp();
-    strike(faults, random.nextInt(4), () -> {});
-    heal(faults);
+    strike(random.nextInt(4), () -> {});
+    heal();
     operator.configure();
-    deployment.awaitHealthy(HEALING);
-    operator.spread();
-
-    for (int storms = random.nextInt(1, 4); storms > 0; storms--) {
-      if (random.nextBoolean()) {
-        badDays.begin();
-      }
-      strike(
-          faults,
-          random.nextInt(5, 25),
-          () -> {
-            if (random.nextInt(3) == 0) {
-              operator.begin();
-            } else if (random.nextInt(6) == 0 && deployment.shape.isPlaced()) {
-              operator.askWhatCanStop();
-            }
-          });
-      faults.endAll();
-      operator.finish();
-      heal(faults);
+    boolean isSpreadEarly = random.nextInt(3) > 0;
+    if (isSpreadEarly) {
+      operator.spread();
     }
+    heal();
+
+    clients.start();
+    kernel.sleep(SECONDS.toNanos(1));
+    load.quiet(true);
+    load.start();
+    kernel.sleep(MILLISECONDS.toNanos(random.nextInt(8_000)));
+    load.quiet(false);
+    if (!isSpreadEarly) {
+      operator.spread();
+    }
+    for (int storms = random.nextInt(1, 4); storms > 0; storms--) {
+      storm();
+    }
+    if (random.nextInt(8) == 0) { // nothing that the faults have left may hold a call up for long
+      load.quiet(true);
+      kernel.sleep(Load.SETTLING_NANOS + SECONDS.toNanos(3));
+    }
+    load.stop();
+    load.judge(Objects.requireNonNull(deployment.any().node()).kv());
+    clients.stop();
 
     if (deployment.shape.isPlaced() && deployment.shape.groups() == 0 && random.nextBoolean()) {
       badDays.recover();
@@ -72,7 +83,30 @@ final class Scenario {
     deployment.close();
   }
 
-  private void strike(Faults faults, int count, Runnable between) {
+  private void storm() {
+    if (random.nextBoolean()) {
+      String seeds = deployment.seeds();
+      badDays.begin();
+      if (!seeds.equals(deployment.seeds())) {
+        clients.stop();
+        clients.start();
+      }
+    }
+    strike(
+        random.nextInt(5, 30),
+        () -> {
+          if (random.nextInt(3) == 0) {
+            operator.begin();
+          } else if (random.nextInt(6) == 0 && deployment.shape.isPlaced()) {
+            operator.askWhatCanStop();
+          }
+        });
+    faults.endAll();
+    operator.finish();
+    heal();
+  }
+
+  private void strike(int count, Runnable between) {
     int longestPause = List.of(300, 1_500, 3_000).get(random.nextInt(3));
     for (int i = 0; i < count; i++) {
       faults.strike();
@@ -81,7 +115,7 @@ final class Scenario {
     }
   }
 
-  private void heal(Faults faults) {
+  private void heal() {
     faults.endAll();
     deployment.awaitHealthy(HEALING);
     kernel.note("HEALED");
