@@ -14,6 +14,8 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Update;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.store.rocks.RocksMvccStore;
+import io.kvorum.store.rocks.StoreFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -186,5 +188,42 @@ class DiskReserveTest {
 
   private static byte[] bytes(String text) {
     return text.getBytes(UTF_8);
+  }
+
+  @Test
+  void aNearlyLowDiskGetsBackTheFilesThatOnlyCheckpointsKeep() {
+    free.set(1L << 40);
+    NodeBuilder builder = new NodeBuilder().freeBytes(free::get);
+    try (KvNode node = builder.dataDir(dir).diskReserve(100 << 20).start()) {
+      RocksMvccStore store = (RocksMvccStore) node.groups().first().state().store();
+      Random random = new Random(1);
+      for (int i = 0; i < 16; i++) {
+        byte[] value = new byte[512 << 10];
+        random.nextBytes(value);
+        node.kv().put(bytes("kept/" + i), value);
+      }
+      node.checkpoint(Duration.ofMinutes(1));
+      List<Path> linked = StoreFiles.of(store).tables();
+      store.rewriteFiles(true);
+      assertThat(StoreFiles.of(store).tables()).doesNotContainAnyElementsOf(linked);
+      assertThat(copiesOf(linked)).isPositive();
+
+      free.set(150 << 20);
+
+      Awaitility.await()
+          .atMost(Duration.ofSeconds(40))
+          .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+          .until(() -> copiesOf(linked) == 0);
+      assertThat(node.isDiskLow()).isFalse();
+    }
+  }
+
+  private long copiesOf(List<Path> tables) {
+    List<Path> names = tables.stream().map(Path::getFileName).toList();
+    try (Stream<Path> files = Files.walk(dir.resolve("raft"))) {
+      return files.filter(file -> names.contains(file.getFileName())).count();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

@@ -11,8 +11,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -248,6 +250,23 @@ public final class CheckpointStorage implements StateMachineStorage {
         DurableFiles.deleteTree(each);
       }
     }
+  }
+
+  /** The bytes of the table files that checkpoints keep and the store lacks, but for held ones. */
+  long replacedBytes(List<Path> tablesInUse) throws IOException {
+    Set<Path> seen = new HashSet<>();
+    tablesInUse.forEach(table -> seen.add(table.getFileName()));
+    long bytes = 0;
+    for (Path each : checkpointsIn(dir)) {
+      if (!isHeld.test(each)) {
+        for (Path file : DurableFiles.list(Checkpoint.storeDir(each))) {
+          if (file.toString().endsWith(".sst") && seen.add(file.getFileName())) {
+            bytes += Files.size(file);
+          }
+        }
+      }
+    }
+    return bytes;
   }
 
   @Override

@@ -318,6 +318,20 @@ public final class Checkpointer {
     }
   }
 
+  /**
+   * How many bytes {@link #renew} would free.
+   *
+   * @param tablesInUse the table files of the store
+   */
+  public long replacedBytes(List<Path> tablesInUse) throws IOException {
+    awaitTurn(TURN_TIMEOUT_MILLIS);
+    try {
+      return closed || paused ? 0 : checkpoints.replacedBytes(tablesInUse);
+    } finally {
+      turn.unlock();
+    }
+  }
+
   /** The files of the newest checkpoint; none if there is none. */
   public List<CheckpointFile> files() {
     return CheckpointFile.newest(checkpoints, () -> paused);

@@ -42,16 +42,17 @@ final class DueRecords {
     if (totals.nextDue() > now) {
       return;
     }
-    List<KeyValue> next = batch.scanRecords(RecordKeys.all(RecordKeys.DUE), AT_ONCE);
-    for (KeyValue due : next) {
-      if (RecordKeys.dueTs(due.key()) <= now) {
-        batch.deleteRecord(due.key());
-        visitor.visit(RecordKeys.recordOfDue(due.key()));
-      }
+    for (KeyValue due : batch.scanRecords(upTo(now), AT_ONCE)) {
+      batch.deleteRecord(due.key());
+      visitor.visit(RecordKeys.recordOfDue(due.key()));
     }
-    KeyRange all = RecordKeys.all(RecordKeys.DUE);
-    List<KeyValue> left = batch.scanRecords(all, 1);
+    List<KeyValue> left = batch.scanRecords(upTo(Long.MAX_VALUE), 1);
     totals.nextDue(left.isEmpty() ? Long.MAX_VALUE : RecordKeys.dueTs(left.get(0).key()));
+  }
+
+  /* No record stands before the next due time, but the tombstones of all that were taken do. */
+  private KeyRange upTo(long ts) {
+    return KeyRange.of(RecordKeys.dueFrom(totals.nextDue()), RecordKeys.dueAfter(ts));
   }
 
   /** Takes the key of a record that may have expired. */

@@ -216,6 +216,16 @@ final class RecordKeys {
         .array();
   }
 
+  /** The first key of the records that are due at this time or later. */
+  static byte[] dueFrom(long dueTs) {
+    return due(dueTs, new byte[0]);
+  }
+
+  /** The first key after the records that are due at this time. */
+  static byte[] dueAfter(long ts) {
+    return ts == Long.MAX_VALUE ? new byte[] {DUE + 1} : dueFrom(ts + 1);
+  }
+
   static long dueTs(byte[] dueKey) {
     return ByteBuffer.wrap(dueKey).getLong(1);
   }

@@ -54,7 +54,9 @@ public record RecordedCommit(long commitTs, List<Change> changes) {
    * A timestamp at which the oldest commits that are remembered could be forgotten; empty: none.
    */
   public static OptionalLong oldest(StoreReader store) {
-    List<KeyValue> first = store.scanRecords(RecordKeys.all(RecordKeys.COMMITS), 1);
+    // Below the watermark a scan would only step over deleted records.
+    byte[] from = RecordKeys.commitsAfter(store.minRetainedTs());
+    List<KeyValue> first = store.scanRecords(KeyRange.of(from, RecordKeys.commitsEnd()), 1);
     return first.isEmpty()
         ? OptionalLong.empty()
         : OptionalLong.of(RecordKeys.commitsTs(first.get(0).key()));

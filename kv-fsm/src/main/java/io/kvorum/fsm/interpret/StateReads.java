@@ -55,6 +55,17 @@ public final class StateReads {
     return totals == null ? Long.MAX_VALUE : Totals.nextDue(totals);
   }
 
+  /** How many entries it takes to handle the records that are due at a time, up to a limit. */
+  public static int entriesDue(StoreReader store, long now, int limit) {
+    long next = nextDue(store);
+    if (next > now) {
+      return 0;
+    }
+    KeyRange due = KeyRange.of(RecordKeys.dueFrom(next), RecordKeys.dueAfter(now));
+    int records = store.scanRecords(due, limit * DueRecords.AT_ONCE).size();
+    return 1 + Math.max(0, records - 1) / DueRecords.AT_ONCE; // a cancelled record takes one too
+  }
+
   /**
    * Whether an entry that repeats the watermark in force may find large values that no read can see
    * any more.

@@ -52,8 +52,18 @@ final class DeadRanges {
    * @param since no read at or above this timestamp finds a live version, and no newest version is
    *     above it
    * @param keys how many were dead there when it was learned; a part of a range keeps the number
+   * @param share how many of them may lie in this part: a split gives each part half
    */
-  record Range(byte[] from, byte[] to, long since, int keys) {}
+  record Range(byte[] from, byte[] to, long since, int keys, int share) {
+
+    Range(byte[] from, byte[] to, long since, int keys) {
+      this(from, to, since, keys, keys);
+    }
+
+    private Range part(byte[] partFrom, byte[] partTo) {
+      return new Range(partFrom, partTo, since, keys, share / 2);
+    }
+  }
 
   /** What was known at one moment, in the order of keys. Never changes. */
   static final class Known {
@@ -75,6 +85,28 @@ final class DeadRanges {
       Range range = ranges.get(index);
       boolean holds = Arrays.compareUnsigned(range.from(), key) <= 0;
       return holds && range.since() <= ts ? range : null;
+    }
+
+    /**
+     * The first range in the direction of a walk that overlaps the keys, serves reads at {@code
+     * ts}, and is long enough to be worth an iterator; null when there is none.
+     */
+    @Nullable Range firstLong(KeyRange keys, long ts, boolean reverse) {
+      byte[] end = keys.end();
+      Range found = null;
+      for (int i = firstEndingAbove(start(keys)); i < ranges.size() && !keys.isEmpty(); i++) {
+        Range range = ranges.get(i);
+        if (end != null && Arrays.compareUnsigned(range.from(), end) >= 0) {
+          break;
+        }
+        if (range.since() <= ts && range.share() >= FEWEST_KEYS) {
+          found = range;
+          if (!reverse) {
+            break;
+          }
+        }
+      }
+      return found;
     }
 
     int size() {
@@ -201,10 +233,9 @@ final class DeadRanges {
   private void learnRun(RecordReader records, byte[] first, int keys, long ts) {
     byte[] start = startOfGap(records, first);
     Walk walk = new Walk(start, ts);
-    try (RecordIterator newest =
-        records.records(StoreKeys.newestFrom(start), StoreKeys.newestTo(null))) {
-      boolean more = newest.first();
-      for (int steps = 0; more && steps < keys && deadSince(newest.value(), ts) >= 0; steps++) {
+    try (NewestRecords newest = walk.over(records, null)) {
+      boolean more = newest.next();
+      for (int steps = 0; more && steps < keys && deadSince(newest.version(), ts) >= 0; steps++) {
         more = walk.move(newest);
       }
     }
@@ -236,9 +267,8 @@ final class DeadRanges {
     met = null;
     Walk walk = new Walk(start, lastCommitTs);
     boolean more;
-    try (RecordIterator newest =
-        records.records(StoreKeys.newestFrom(start), StoreKeys.newestTo(range.end()))) {
-      more = newest.first();
+    try (NewestRecords newest = walk.over(records, range.end())) {
+      more = newest.next();
       for (int steps = 0; more && steps < LEARNED_A_WRITE; steps++) {
         more = walk.move(newest);
       }
@@ -260,10 +290,15 @@ final class DeadRanges {
               before.from(),
               merged.to(),
               Math.max(before.since(), merged.since()),
-              before.keys() + merged.keys());
+              sum(before.keys(), merged.keys()),
+              sum(before.share(), merged.share()));
     }
     ranges.add(index, merged);
     publish(ranges);
+  }
+
+  private static int sum(int one, int other) {
+    return (int) Math.min(Integer.MAX_VALUE, (long) one + other);
   }
 
   private void publish(List<Range> ranges) {
@@ -291,10 +326,10 @@ final class DeadRanges {
         continue;
       }
       if (Arrays.compareUnsigned(range.from(), from) < 0) {
-        rest.add(new Range(range.from(), from, range.since(), range.keys()));
+        rest.add(range.part(range.from(), from));
       }
       if (Arrays.compareUnsigned(to, range.to()) < 0) {
-        rest.add(new Range(to, range.to(), range.since(), range.keys()));
+        rest.add(range.part(to, range.to()));
       }
     }
     return rest;
@@ -340,10 +375,13 @@ final class DeadRanges {
       this.ts = ts;
     }
 
-    /**
-     * Takes the next record. Returns where to go on when more than it can be skipped, else null.
-     */
-    byte @Nullable [] next(byte[] key, byte[] newest) {
+    /** Opens the records of this walk, up to a key; null: all. */
+    NewestRecords over(RecordReader records, byte @Nullable [] end) {
+      return new NewestRecords(records, KeyRange.of(from, end), known, ts, false, this::pass);
+    }
+
+    /** Takes the next record. Returns the range to leave if the record lies in one, else null. */
+    @Nullable Range next(byte[] key, byte[] newest) {
       long dead = deadSince(newest, ts);
       if (dead < 0) {
         end();
@@ -352,9 +390,8 @@ final class DeadRanges {
       }
       Range range = known.at(key, ts);
       if (range != null) {
-        end();
-        from = range.to();
-        return from;
+        pass(range);
+        return range;
       }
       last = key;
       since = Math.max(since, dead);
@@ -362,10 +399,15 @@ final class DeadRanges {
       return null;
     }
 
-    /** Takes the record where the iterator stands, and moves it to the next one to be taken. */
-    private boolean move(RecordIterator newest) {
-      byte[] to = next(StoreKeys.userKeyOfNewest(newest.key()), newest.value());
-      return to == null ? newest.next() : newest.seek(StoreKeys.newest(to));
+    private void pass(Range range) {
+      end();
+      from = range.to();
+    }
+
+    /** Takes the record where the walk stands, and moves on to the next one to be taken. */
+    private boolean move(NewestRecords newest) {
+      Range range = next(newest.key(), newest.version());
+      return range == null ? newest.next() : newest.leave(range);
     }
 
     /** To be called when the walk ends, wherever that is. */

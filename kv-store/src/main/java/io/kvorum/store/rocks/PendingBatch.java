@@ -274,16 +274,15 @@ final class PendingBatch {
         written.put(versions.key(), newest);
       }
     }
-    byte[] from = StoreKeys.newestFrom(range.start());
     DeadRanges.Walk walk = dead.new Walk(range.start() == null ? new byte[0] : range.start(), ts);
-    try (RecordIterator stored = db.records(from, StoreKeys.newestTo(range.end()))) {
-      boolean more = stored.first();
+    try (NewestRecords stored = walk.over(db, range.end())) {
+      boolean more = stored.next();
       while (more) {
-        byte[] key = StoreKeys.userKeyOfNewest(stored.key());
-        byte[] committed = Overlay.newest(standing, key, stored.value());
-        byte[] next = walk.next(key, committed);
-        if (next != null) {
-          more = stored.seek(StoreKeys.newest(next)); // what the batch has written there comes then
+        byte[] key = stored.key();
+        byte[] committed = Overlay.newest(standing, key, stored.version());
+        DeadRanges.Range around = walk.next(key, committed);
+        if (around != null) {
+          more = stored.leave(around); // what the batch has written there comes then
           continue;
         }
         while (!written.isEmpty() && Arrays.compareUnsigned(written.firstKey(), key) < 0) {

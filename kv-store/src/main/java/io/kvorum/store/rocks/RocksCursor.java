@@ -3,10 +3,7 @@ package io.kvorum.store.rocks;
 
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.MvccCursor;
-import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.VersionBytes;
-import io.kvorum.store.rocks.db.RecordIterator;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,10 +14,10 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
 
   private final Leases leases;
   private final View view;
-  private final RecordIterator newest;
+  private final NewestRecords newest;
   private final long readTs;
   private final boolean reverse;
-  private boolean started;
+
   private volatile boolean released;
   private byte @Nullable [] key;
   private byte @Nullable [] version;
@@ -31,8 +28,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
     this.view = view;
     this.readTs = readTs;
     this.reverse = reverse;
-    this.newest =
-        view.records(StoreKeys.newestFrom(range.start()), StoreKeys.newestTo(range.end()));
+    this.newest = view.newest(range, readTs, reverse);
     leases.register(this);
   }
 
@@ -59,10 +55,10 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
     byte[] firstDead = null;
     byte[] lastDead = null;
     int stepped = 0;
-    boolean more = move();
+    boolean more = newest.next();
     while (more) {
-      byte[] candidate = StoreKeys.userKeyOfNewest(newest.key());
-      byte[] found = newest.value();
+      byte[] candidate = newest.key();
+      byte[] found = newest.version();
       if (VersionBytes.commitTs(found) > readTs) {
         found = new OlderVersions(view, candidate, found).at(readTs);
       }
@@ -75,7 +71,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
       }
       DeadRanges.Range dead = view.deadAround(candidate, readTs);
       if (dead != null) {
-        more = leave(dead);
+        more = newest.leave(dead);
         continue;
       }
       if (found != null && DeadRanges.deadSince(found, readTs) >= 0) {
@@ -83,7 +79,7 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
         lastDead = candidate;
         stepped++;
       }
-      more = move();
+      more = newest.next();
     }
     if (firstDead != null && lastDead != null && stepped >= DeadRanges.FEWEST_KEYS) {
       view.meetsDead(reverse ? KeyRange.of(lastDead, firstDead) : KeyRange.of(firstDead, lastDead));
@@ -93,26 +89,6 @@ final class RocksCursor implements MvccCursor, Leases.Pinned {
       version = null;
     }
     return more;
-  }
-
-  private boolean leave(DeadRanges.Range dead) {
-    if (!reverse) {
-      return newest.seek(StoreKeys.newest(dead.to()));
-    }
-    byte[] from = StoreKeys.newest(dead.from());
-    boolean more = newest.seekBackwards(from);
-    return (more && Arrays.equals(newest.key(), from)) ? newest.previous() : more;
-  }
-
-  private boolean move() {
-    if (!started) {
-      started = true;
-      return reverse ? newest.last() : newest.first();
-    }
-    if (!newest.isValid()) {
-      return false; // the walk has ended
-    }
-    return reverse ? newest.previous() : newest.next();
   }
 
   @Override

@@ -98,6 +98,23 @@ public final class StoreFiles {
     return bounds;
   }
 
+  /** Whether {@link #compactSkipped} may have work. */
+  public boolean hasSkipped() {
+    return live.get().database().hasSkipped();
+  }
+
+  /**
+   * Compacts the ranges in which scans keep stepping over deleted records. One thread at a time,
+   * and not beside {@link #compact}.
+   */
+  public void compactSkipped() {
+    live.reading(
+        () -> {
+          live.get().database().compactSkipped();
+          return true;
+        });
+  }
+
   /** Ends the slice that is being compacted early, and {@link #compact} with it. */
   public void cancelCompaction() {
     live.get().database().cancelCompaction();

@@ -77,6 +77,11 @@ final class View implements RecordReader, AutoCloseable {
     return db.passing(snapshot, from, to);
   }
 
+  /** The newest records of a range, but for many in which a read at {@code ts} finds nothing. */
+  NewestRecords newest(KeyRange range, long ts, boolean reverse) {
+    return new NewestRecords(this, range, known, ts, reverse, passed -> {});
+  }
+
   /** A range around the key in which a read at {@code ts} finds nothing; null: none is known. */
   DeadRanges.@Nullable Range deadAround(byte[] key, long ts) {
     return known.at(key, ts);

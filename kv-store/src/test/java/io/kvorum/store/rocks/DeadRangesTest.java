@@ -179,9 +179,9 @@ class DeadRangesTest {
       DeadRanges.Walk walk = dead.new Walk(key(0), taken + 1);
       int at = 0;
       while (at < taken) {
-        byte[] to = walk.next(key(at), tombstone(at));
+        DeadRanges.Range around = walk.next(key(at), tombstone(at));
         steps++;
-        at = to == null ? at + 1 : firstAtOrAbove(to);
+        at = around == null ? at + 1 : firstAtOrAbove(around.to());
       }
       walk.end();
     }

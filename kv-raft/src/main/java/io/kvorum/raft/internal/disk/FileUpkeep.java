@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after the files of one replica of a group: repairs damage, and gives the space of collected
- * versions back. Either may take hours, so a thread runs for as long as there is such a job.
- * Thread-safe.
+ * Looks after the files of one replica of a group: repairs damage, gives space back, and compacts
+ * ranges in which tombstones slow scans down. Each may take hours, so a thread runs for as long as
+ * there is such a job. Thread-safe.
  */
 public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
 
@@ -39,13 +39,9 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
 
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /**
-   * A quiet store is compacted once this many bytes were collected, if they are also a tenth of the
-   * store.
-   */
-  private static final long WORTH_BYTES = 16L << 20;
-
   private static final long WORTH_WHEN_LOW_BYTES = 4L << 20;
+  private static final long WORTH_WHEN_QUIET_BYTES = 16L << 20;
+  private static final long WORTH_WHEN_BUSY_BYTES = 64L << 20;
 
   /** A job pauses for this multiple of its running time. */
   private static final int RESTS = 4;
@@ -63,12 +59,16 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
   private final Scheduler scheduler;
   private final Job mending;
   private final Job reclaiming;
+  private final Job releasing;
+  private final Job purging;
 
   private volatile Optional<String> damage = Optional.empty();
   private volatile boolean closed;
 
-  /** The value of {@link StoreFiles#collectedBytes} from which a quiet store is checked. */
-  private volatile long worthBytes = WORTH_BYTES;
+  /** The bytes of the table files when a compaction was last found not to be worth it. */
+  private volatile long storeBytes;
+
+  private volatile boolean isQuiet;
 
   // Guarded by this.
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
@@ -92,6 +92,8 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
     this.advance = advance;
     this.mending = new Job("damaged files are not repaired yet", this::mend);
     this.reclaiming = new Job("space is not given back yet", this::reclaim);
+    this.releasing = new Job("checkpoints keep replaced files", this::release);
+    this.purging = new Job("scans still step over tombstones", files::compactSkipped);
   }
 
   /** Starts the upkeep; call once. */
@@ -136,15 +138,43 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
     if (closed || !running.isDone()) {
       return;
     }
-    long collected = files.collectedBytes();
-    boolean isWorth =
-        reserve.isLow()
-            ? collected >= WORTH_WHEN_LOW_BYTES
-            : collected >= worthBytes && now - busyNanos > QUIET_NANOS;
+    isQuiet = now - busyNanos > QUIET_NANOS;
     if (mending.hasRested() && (checkpointer.takeDoubt() || damage.isPresent())) {
       mending.begin();
-    } else if (reclaiming.hasRested() && isWorth && mayCompact()) {
+    } else if (reclaiming.hasRested() && isWorth() && mayCompact()) {
       reclaiming.begin();
+    } else if (purging.hasRested() && files.hasSkipped() && mayCompact()) {
+      purging.begin();
+    } else if (releasing.hasRested() && isNearlyLow() && mayCompact()) {
+      releasing.begin();
+    }
+  }
+
+  /**
+   * How many bytes must have been collected for a compaction of the whole store. In a busy store it
+   * competes with the writes, and RocksDB gives some of the space back by itself.
+   */
+  static long worthBytes(long storeBytes, boolean isLow, boolean isQuiet) {
+    if (isLow) {
+      return WORTH_WHEN_LOW_BYTES;
+    }
+    return isQuiet
+        ? Math.max(WORTH_WHEN_QUIET_BYTES, storeBytes / 10)
+        : Math.max(WORTH_WHEN_BUSY_BYTES, storeBytes / 2);
+  }
+
+  private boolean isWorth() {
+    return files.collectedBytes() >= worthBytes(storeBytes, reserve.isLow(), isQuiet);
+  }
+
+  private boolean isNearlyLow() {
+    return reserve.freeBytes() / 2 < reserve.reserveBytes();
+  }
+
+  /* Compactions may replace all files between two checkpoints, and the reserve covers only one. */
+  private void release() throws IOException {
+    if (checkpointer.replacedBytes(files.tables()) >= WORTH_WHEN_LOW_BYTES) {
+      renewCheckpoint();
     }
   }
 
@@ -153,18 +183,18 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
   }
 
   private void reclaim() {
-    worthBytes = Math.max(WORTH_BYTES, store.fileBytes() / 10);
-    if (!reserve.isLow() && files.collectedBytes() < worthBytes) {
+    long before = store.fileBytes();
+    storeBytes = before;
+    if (!isWorth()) {
       return;
     }
-    long before = store.fileBytes();
     if (files.compact(
         SLICE_BYTES,
         () -> {
           renewCheckpoint();
           return mayCompact();
         })) {
-      worthBytes = WORTH_BYTES;
+      storeBytes = 0;
       LOG.info(
           "{}: table files were compacted from {} to {} bytes", name, before, store.fileBytes());
     }

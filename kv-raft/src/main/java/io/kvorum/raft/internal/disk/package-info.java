@@ -12,8 +12,10 @@
  * taken anew. A damaged table file has no equal elsewhere, because each replica compacts by itself,
  * so the whole store is copied ({@code StoreRepair}). The log and the votes stay as they are.
  *
- * <p><b>Space.</b> RocksDB compacts as it is written to. {@code FileUpkeep} compacts a store that
- * is quiet or low on space, and renews the checkpoint that has links to the old files.
+ * <p><b>Space.</b> RocksDB compacts as it is written to. {@code FileUpkeep} compacts a store of
+ * which enough was collected, and the ranges in which scans keep stepping over tombstones. It
+ * renews the checkpoint that has links to the old files: after a compaction of the whole store, and
+ * when the disk is nearly low.
  */
 @NullMarked
 package io.kvorum.raft.internal.disk;

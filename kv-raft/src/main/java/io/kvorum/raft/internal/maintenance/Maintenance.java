@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Worker;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -21,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The thread that polls for work that becomes due as time passes. If this replica leads, its
- * proposals bypass the bounds for users' writes and the disk's reserve. They are small, come one at
- * a time, and give a full disk space again.
+ * proposals bypass the bounds for users' writes and the disk's reserve. They are small, few at a
+ * time, and give a full disk space again.
  */
 public final class Maintenance implements AutoCloseable {
 
@@ -142,25 +143,29 @@ public final class Maintenance implements AutoCloseable {
     if (request.isEmpty() && log.needsEntry(millis)) {
       request = Optional.of(new Request.Clock(0));
     }
-    request.ifPresent(this::propose);
+    if (request.isPresent()) {
+      CompletableFuture<?>[] entries = new CompletableFuture<?>[due.entries(millis)];
+      Request first = request.get();
+      Arrays.setAll(entries, i -> propose(i == 0 ? first : new Request.Clock(0)));
+      proposal = CompletableFuture.allOf(entries);
+    }
     return request.isPresent();
   }
 
   /* The next poll of the store shows whether the request was applied. */
-  private void propose(Request request) {
-    proposal =
-        scheduler
-            .orTimeout(
-                log.propose(new MaintenanceCommand(Commands.of(request), 0)),
-                PROPOSAL_SECONDS,
-                TimeUnit.SECONDS)
-            .handle(
-                (reply, error) -> {
-                  if (error != null) {
-                    LOG.debug("{} was not carried out", request, error);
-                  }
-                  return reply;
-                });
+  private CompletableFuture<?> propose(Request request) {
+    return scheduler
+        .orTimeout(
+            log.propose(new MaintenanceCommand(Commands.of(request), 0)),
+            PROPOSAL_SECONDS,
+            TimeUnit.SECONDS)
+        .handle(
+            (reply, error) -> {
+              if (error != null) {
+                LOG.debug("{} was not carried out", request, error);
+              }
+              return reply;
+            });
   }
 
   private void rest(long nanos) {

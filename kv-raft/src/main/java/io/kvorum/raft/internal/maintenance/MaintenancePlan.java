@@ -16,6 +16,9 @@ import java.util.OptionalLong;
  */
 record MaintenancePlan(CheckpointableStore store, long retentionMillis) {
 
+  /** Proposed at once. */
+  static final int MOST_ENTRIES = 256;
+
   /**
    * The request that a leader should propose at this time by its clock; empty if none would have an
    * effect.
@@ -50,6 +53,14 @@ record MaintenancePlan(CheckpointableStore store, long retentionMillis) {
     return StateReads.nextDue(store) <= now(epochMillis) || isValueOver(epochMillis)
         ? Optional.of(new Request.Clock(0))
         : Optional.empty();
+  }
+
+  /**
+   * How many entries to propose at once, if any is due. Each handles a few due records, and one
+   * entry of many transactions makes far more of them.
+   */
+  int entries(long epochMillis) {
+    return Math.max(1, StateReads.entriesDue(store, now(epochMillis), MOST_ENTRIES));
   }
 
   /**

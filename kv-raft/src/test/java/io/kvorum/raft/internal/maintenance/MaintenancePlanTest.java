@@ -96,6 +96,21 @@ final class MaintenancePlanTest {
   }
 
   @Test
+  void oneRoundOfEntriesHandlesAllThatIsDue() {
+    for (int i = 0; i < 100; i++) {
+      apply(START, new Request.OpenSession(i < 50 ? 2_000 : 9_000));
+    }
+    assertThat(due.entries(START + 1_999)).isOne();
+
+    assertThat(due.entries(START + 2_001)).isEqualTo(4);
+    for (int i = 0; i < 4; i++) {
+      assertThat(due.rest(START + 2_001)).contains(new Request.Clock(0));
+      apply(START + 2_001, new Request.Clock(0));
+    }
+    assertThat(due.rest(START + 2_001)).isEmpty();
+  }
+
+  @Test
   void anUploadThatStandsStillIsAskedForWhenItsTimeIsOver() {
     Outcome begun = apply(START, new Request.Upload(0, 0, List.of(new byte[1]), 2_000));
     assertThat(begun).isInstanceOf(Outcome.Committed.class);

@@ -10,12 +10,14 @@ import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.NativePath;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LiveFileMetaData;
@@ -50,6 +52,7 @@ public final class Database implements RecordReader, AutoCloseable {
   private final WriteOptions repeatable;
   private final NativeHandle handle;
   private final SharedMemtables.@Nullable Share share;
+  private final SkippedDeletes skipped = new SkippedDeletes();
   private final AtomicLong writeSteps = new AtomicLong();
   private final AtomicLong writtenBytes = new AtomicLong();
 
@@ -161,12 +164,12 @@ public final class Database implements RecordReader, AutoCloseable {
 
   /** At {@code snapshot}, or now when it is null. */
   public RecordIterator records(@Nullable Snapshot snapshot, byte[] from, byte[] to) {
-    return new RecordIterator(db, failStop, snapshot, from, to, true);
+    return new RecordIterator(db, failStop, skipped, snapshot, from, to, true);
   }
 
   /** As {@link #records}, for long records that are read once: the cache is left to others. */
   public RecordIterator passing(Snapshot snapshot, byte[] from, byte[] to) {
-    return new RecordIterator(db, failStop, snapshot, from, to, false);
+    return new RecordIterator(db, failStop, skipped, snapshot, from, to, false);
   }
 
   /** At {@code snapshot}. */
@@ -261,7 +264,49 @@ public final class Database implements RecordReader, AutoCloseable {
    * @return false if it was cancelled
    */
   public boolean compact(byte @Nullable [] from, byte @Nullable [] to) {
+    return compact(from, to, BottommostLevelCompaction.kIfHaveCompactionFilter);
+  }
+
+  /** Whether {@link #compactSkipped} may have work. May be asked of a closed database. */
+  public boolean hasSkipped() {
+    return skipped.mayBeDue();
+  }
+
+  /** As {@link #compact}, for the ranges whose tombstones have cost scans more than that does. */
+  public void compactSkipped() {
+    for (SkippedDeletes.Range range : skipped.takeDue(this::bytesToCompact)) {
+      // A file that overlaps no other is moved to the last level as it is, with its tombstones.
+      if (!compact(range.from(), range.to(), BottommostLevelCompaction.kForceOptimized)) {
+        return;
+      }
+    }
+  }
+
+  /* A flushed file spans all key spaces, so it takes the whole level below it along. */
+  private long bytesToCompact(byte[] from, byte[] to) {
+    List<LiveFileMetaData> tables = tables();
+    int base =
+        tables.stream()
+            .mapToInt(LiveFileMetaData::level)
+            .filter(level -> level > 0)
+            .min()
+            .orElse(0);
+    return property("rocksdb.cur-size-all-mem-tables")
+        + tables.stream()
+            .filter(table -> table.level() <= base || overlaps(table, from, to))
+            .mapToLong(LiveFileMetaData::size)
+            .sum();
+  }
+
+  private static boolean overlaps(LiveFileMetaData table, byte[] from, byte[] to) {
+    return Arrays.compareUnsigned(table.smallestKey(), to) <= 0
+        && Arrays.compareUnsigned(from, table.largestKey()) <= 0;
+  }
+
+  private boolean compact(
+      byte @Nullable [] from, byte @Nullable [] to, BottommostLevelCompaction lastLevel) {
     try (CompactRangeOptions how = new CompactRangeOptions()) {
+      how.setBottommostLevelCompaction(lastLevel);
       try {
         synchronized (this) {
           compaction = how.setExclusiveManualCompaction(false).setCanceled(closing);

@@ -38,6 +38,12 @@ public final class DatabaseOptions implements AutoCloseable {
   /** In a lean store: the filter of a memtable, and the step by which a memtable grows. */
   private static final long LEAN_BYTES = 128 * 1024;
 
+  /** After each deleted range, the next read sorts all deleted ranges of the memtable again. */
+  private static final int MOST_RANGE_DELETES = 512;
+
+  /** The input of one compaction below level 0, and so the room that it needs on the disk. */
+  private static final long COMPACTION_BYTES = 256L << 20;
+
   private final NativeStack natives;
   private final StoreMemory memory;
   private final DBOptions database;
@@ -78,6 +84,8 @@ public final class DatabaseOptions implements AutoCloseable {
                 natives.own(new SstPartitionerFixedPrefixFactory(StoreKeys.SPACE_BYTES)))
             .setWriteBufferSize(memory.oneMemtable())
             .setMaxWriteBufferNumber(StoreMemory.MEMTABLES)
+            .setMemtableMaxRangeDeletions(MOST_RANGE_DELETES)
+            .setMaxCompactionBytes(COMPACTION_BYTES)
             .setMemtableWholeKeyFiltering(true)
             .setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_RATIO)
             .setCompressionType(CompressionType.LZ4_COMPRESSION);

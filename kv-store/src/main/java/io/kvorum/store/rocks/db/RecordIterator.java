@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.store.rocks.db;
 
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.PerfContext;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -17,25 +20,39 @@ import org.rocksdb.Snapshot;
  */
 public final class RecordIterator implements AutoCloseable {
 
+  /** Asking RocksDB for its count would slow each step down, so one in this many is counted. */
+  private static final int SAMPLE = 16;
+
+  private final RocksDB db;
   private final FailStop failStop;
+  private final SkippedDeletes skipped;
+  private final byte[] lowest;
+  private final byte[] end;
   private final Slice from;
   private final Slice to;
   private final ReadOptions options;
   private final RocksIterator iterator;
   private final NativeHandle handle;
+  private int steps = ThreadLocalRandom.current().nextInt(SAMPLE);
   private boolean closed;
 
   /**
+   * @param skipped is told where a move has stepped over many deleted records
    * @param fillsCache whether the blocks that it reads are kept for others
    */
   public RecordIterator(
       RocksDB db,
       FailStop failStop,
+      SkippedDeletes skipped,
       @Nullable Snapshot snapshot,
       byte[] from,
       byte[] to,
       boolean fillsCache) {
+    this.db = db;
     this.failStop = failStop;
+    this.skipped = skipped;
+    this.lowest = from;
+    this.end = to;
     this.from = new Slice(from);
     this.to = new Slice(to);
     this.options = new ReadOptions().setIterateLowerBound(this.from).setIterateUpperBound(this.to);
@@ -48,35 +65,29 @@ public final class RecordIterator implements AutoCloseable {
   }
 
   public boolean first() {
-    working().seekToFirst();
-    return valid();
+    return counted(RocksIterator::seekToFirst, lowest, end, 1);
   }
 
   public boolean last() {
-    working().seekToLast();
-    return valid();
+    return counted(RocksIterator::seekToLast, end, lowest, 1);
   }
 
   public boolean next() {
-    working().next();
-    return valid();
+    return step(RocksIterator::next, end);
   }
 
   public boolean previous() {
-    working().prev();
-    return valid();
+    return step(RocksIterator::prev, lowest);
   }
 
   /** Moves to the first record at or after {@code key}. */
   public boolean seek(byte[] key) {
-    working().seek(key);
-    return valid();
+    return counted(at -> at.seek(key), key, end, 1);
   }
 
   /** Moves to the last record at or before {@code key}. */
   public boolean seekBackwards(byte[] key) {
-    working().seekForPrev(key);
-    return valid();
+    return counted(at -> at.seekForPrev(key), key, lowest, 1);
   }
 
   public byte[] key() {
@@ -94,6 +105,28 @@ public final class RecordIterator implements AutoCloseable {
 
   public boolean isClosed() {
     return closed;
+  }
+
+  private boolean step(Consumer<RocksIterator> move, byte[] bound) {
+    if (++steps % SAMPLE == 0) {
+      return counted(move, key(), bound, SAMPLE);
+    }
+    move.accept(working());
+    return valid();
+  }
+
+  /* The counts belong to the thread, and an iterator may change threads between two moves. */
+  private boolean counted(Consumer<RocksIterator> move, byte[] start, byte[] bound, int weight) {
+    RocksIterator moving = working();
+    PerfContext counts = db.getPerfContext();
+    long before = counts.getInternalDeleteSkippedCount();
+    move.accept(moving);
+    long deletes = counts.getInternalDeleteSkippedCount() - before;
+    boolean stands = valid();
+    if (deletes >= SkippedDeletes.FEWEST) {
+      skipped.add(start, stands ? moving.key() : bound, deletes * weight);
+    }
+    return stands;
   }
 
   private RocksIterator working() {

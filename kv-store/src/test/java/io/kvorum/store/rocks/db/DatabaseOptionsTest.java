@@ -54,6 +54,8 @@ class DatabaseOptionsTest {
         .contains(
             "max_write_buffer_number=2",
             "level0_stop_writes_trigger=36",
+            "memtable_max_range_deletions=512",
+            "max_compaction_bytes=268435456",
             "max_open_files=-1",
             "enable_blob_files=false");
   }
