@@ -2,10 +2,9 @@
 package io.kvorum.raft.internal.blob;
 
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.raft.Voters;
-import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.rpc.Peers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -14,14 +13,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.BiFunction;
 
 /**
  * Finds out whether enough replicas hold the large values of a group.
  *
- * @param ask asks any replica, this one included
+ * @param peers asks any replica, this one included
  */
-public record BlobHolders(BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask) {
+public record BlobHolders(Peers peers) {
 
   /**
    * Completes when a majority of the voters holds the blobs that the log refers to up to an entry;
@@ -38,14 +36,14 @@ public record BlobHolders(BiFunction<String, PeerRequest, CompletableFuture<Peer
     List<CompletableFuture<?>> asked = new ArrayList<>();
     for (String voter : all) {
       asked.add(
-          ask.apply(voter, new PeerRequest.HoldsBlobs(index, upload))
-              .handle(
-                  (answer, error) -> {
-                    if (answer instanceof PeerAnswer.Done) {
+          peers
+              .call(voter, new PeerRequest.HoldsBlobs(index, upload))
+              .thenApply(
+                  response -> {
+                    if (response.isAnswered()) {
                       holders.add(voter);
                     } else {
-                      failures.put(
-                          voter, error == null ? answer.toString() : CompletionCause.reason(error));
+                      failures.put(voter, response.why());
                     }
                     return voters.isMajority(holders) && end.complete(null);
                   }));

@@ -6,8 +6,8 @@ import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.raft.Voters;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Activity;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.nio.ByteBuffer;
@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -44,25 +43,25 @@ public final class BlobReplicator {
   private final String self;
   private final NodeBlobs node;
   private final Supplier<Voters> voters;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Peers peers;
   private final Supplier<? extends Map<String, String>> unreachable;
   private final Activity others; // on the other replicas
 
   /**
    * @param voters returns the current voters
-   * @param ask asks a replica of the group
+   * @param peers asks a replica of the group
    * @param unreachable returns the replicas that could not be reached lately, with the reasons
    */
   public BlobReplicator(
       String self,
       NodeBlobs node,
       Supplier<Voters> voters,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
+      Peers peers,
       Supplier<? extends Map<String, String>> unreachable) {
     this.self = self;
     this.node = node;
     this.voters = voters;
-    this.ask = ask;
+    this.peers = peers;
     this.unreachable = unreachable;
     this.others = new Activity(node.scheduler());
   }
@@ -75,7 +74,7 @@ public final class BlobReplicator {
    * @throws UnavailableException if no majority holds them at the deadline
    */
   public void awaitHeld(long upload, long index, Deadline deadline) {
-    BlobHolders holders = new BlobHolders(ask);
+    BlobHolders holders = new BlobHolders(peers);
     while (true) {
       try {
         Void unused =
@@ -183,26 +182,28 @@ public final class BlobReplicator {
   private CompletableFuture<Boolean> send(
       Held held, byte[] content, BlobBudget.Share share, Map<String, String> failures) {
     Voters now = voters.get();
-    PeerRequest request = new PeerRequest.StoreBlob(held.blob(), NodeBlobs.bytes(content));
+    PeerRequest.StoreBlob request =
+        new PeerRequest.StoreBlob(held.blob(), NodeBlobs.bytes(content));
     CompletableFuture<Boolean> end = new CompletableFuture<>();
     List<CompletableFuture<?>> sent = new ArrayList<>();
     for (String voter : receivers(now, held.holders())) {
       share.use();
       node.unanswered().merge(voter, 1, Integer::sum);
       sent.add(
-          ask.apply(voter, request)
-              .handle(
-                  (answer, error) -> {
+          peers
+              .call(voter, request)
+              .thenApply(
+                  response -> {
                     node.unanswered().merge(voter, -1, Integer::sum);
                     share.release();
-                    if (answer instanceof PeerAnswer.BlobStored stored) {
+                    PeerAnswer.BlobStored stored = response.answer().orElse(null);
+                    if (stored != null) {
                       held.holders().add(voter);
                       if (stored.busy()) {
                         others.seen();
                       }
                     } else {
-                      failures.put(
-                          voter, error == null ? answer.toString() : CompletionCause.reason(error));
+                      failures.put(voter, response.why());
                     }
                     return now.isMajority(held.holders()) && end.complete(true);
                   }));

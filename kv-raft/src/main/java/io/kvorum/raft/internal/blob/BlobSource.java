@@ -8,17 +8,14 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.protocol.Response;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,22 +33,18 @@ public final class BlobSource {
   private final NodeBlobs node;
   private final boolean keeps;
   private final Supplier<Set<String>> others;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Peers peers;
 
   /**
    * @param keeps whether a blob that is read from another node stays here
    * @param others the other nodes that may have blobs, by name
-   * @param ask asks one of these nodes
+   * @param peers asks one of these nodes
    */
-  public BlobSource(
-      NodeBlobs node,
-      boolean keeps,
-      Supplier<Set<String>> others,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask) {
+  public BlobSource(NodeBlobs node, boolean keeps, Supplier<Set<String>> others, Peers peers) {
     this.node = node;
     this.keeps = keeps;
     this.others = others;
-    this.ask = ask;
+    this.peers = peers;
   }
 
   /**
@@ -160,16 +153,12 @@ public final class BlobSource {
       // A silent member leaves time for the members that are asked after it.
       long shareMillis = deadline.remainingMillis() / (asked.size() - failures.size());
       try {
-        PeerAnswer answer =
-            deadline
-                .ticker()
-                .orTimeout(
-                    ask.apply(member, new PeerRequest.FetchBlob(blob)),
-                    Math.max(1, Math.min(shareMillis, ANSWER_MILLIS)),
-                    TimeUnit.MILLISECONDS)
-                .join();
-        if (!(answer instanceof PeerAnswer.BlobIs found)) {
-          failures.put(member, answer.toString());
+        long millis = Math.max(1, Math.min(shareMillis, ANSWER_MILLIS));
+        Response<PeerAnswer.BlobIs> response =
+            peers.call(member, new PeerRequest.FetchBlob(blob), deadline.ticker(), millis).join();
+        PeerAnswer.BlobIs found = response.answer().orElse(null);
+        if (found == null) {
+          failures.put(member, response.why());
         } else if (found.content().isEmpty()) {
           failures.put(member, "the part is not here");
           without++;
@@ -178,8 +167,6 @@ public final class BlobSource {
           NodeBlobs.compare(blob, ByteBuffer.wrap(content));
           return new Answer(content, false, "");
         }
-      } catch (CompletionException e) {
-        failures.put(member, CompletionCause.reason(e));
       } catch (StoreCorruptException e) {
         failures.put(member, String.valueOf(e.getMessage()));
       }

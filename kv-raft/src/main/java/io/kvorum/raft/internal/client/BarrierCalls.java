@@ -5,11 +5,10 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.replica.WriteBarrier;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -28,17 +27,14 @@ public final class BarrierCalls {
   private static final long CLOSE_MILLIS = 1_000;
 
   private final Supplier<String> leaders;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+  private final Peers peers;
   private final Ticker ticker;
 
   /**
    * @param leaders returns the current leader
    * @param peers asks a replica
    */
-  public BarrierCalls(
-      Supplier<String> leaders,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
-      Ticker ticker) {
+  public BarrierCalls(Supplier<String> leaders, Peers peers, Ticker ticker) {
     this.leaders = leaders;
     this.peers = peers;
     this.ticker = ticker;
@@ -62,13 +58,7 @@ public final class BarrierCalls {
     long millis = Math.min(silence.toMillis(), LONGEST_SILENCE_MILLIS);
     // An equally long pause may come first, and then as much time for the writes.
     return ask(leader, new PeerRequest.Pause(millis), ANSWER_MILLIS + 2 * millis)
-        .thenApply(
-            answer -> {
-              if (answer instanceof PeerAnswer.Paused paused) {
-                return new Pause(leader, paused);
-              }
-              throw refused(leader, answer);
-            });
+        .thenApply(paused -> new Pause(leader, paused));
   }
 
   /**
@@ -87,33 +77,22 @@ public final class BarrierCalls {
   /** Has the leader close the timestamps up to its clock. Fails while it writes. */
   public CompletableFuture<PeerAnswer.Closed> closeTimestamp() {
     String leader = leaders.get();
-    return ask(leader, new PeerRequest.CloseTimestamp(), CLOSE_MILLIS)
-        .thenApply(
-            answer -> {
-              if (answer instanceof PeerAnswer.Closed closed) {
-                return closed;
-              }
-              throw refused(leader, answer);
-            });
+    return ask(leader, new PeerRequest.CloseTimestamp(), CLOSE_MILLIS);
   }
 
   private CompletableFuture<Void> tell(Pause pause, long after) {
     return ask(
             pause.leader(), new PeerRequest.Resume(pause.answer().number(), after), ANSWER_MILLIS)
-        .thenAccept(
-            answer -> {
-              if (!(answer instanceof PeerAnswer.Done)) {
-                throw refused(pause.leader(), answer);
-              }
-            });
+        .thenAccept(done -> {});
   }
 
-  private CompletableFuture<PeerAnswer> ask(String leader, PeerRequest request, long millis) {
-    return ticker.orTimeout(peers.apply(leader, request), millis, TimeUnit.MILLISECONDS);
-  }
-
-  private static UnavailableException refused(String leader, PeerAnswer answer) {
-    String why = answer instanceof PeerAnswer.Refused refused ? refused.why() : answer.toString();
-    return new UnavailableException(leader + ": " + why, null);
+  private <A extends PeerAnswer> CompletableFuture<A> ask(
+      String leader, PeerRequest.Expects<A> request, long millis) {
+    return peers
+        .call(leader, request, ticker, millis)
+        .thenApply(
+            response ->
+                response.orThrow(
+                    refused -> new UnavailableException(leader + ": " + refused.why(), null)));
   }
 }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.clock;
 
-import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -22,7 +21,7 @@ public final class ClockQuestions {
 
   private final GroupClock clock;
   private final Supplier<Set<String>> others;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Peers peers;
   private final Ticker ticker;
   private final Set<String> answered = ConcurrentHashMap.newKeySet();
   private final long begun;
@@ -30,16 +29,13 @@ public final class ClockQuestions {
 
   /**
    * @param others the other replicas that vote
-   * @param ask as {@link io.kvorum.raft.internal.rpc.PeerLinks#ask}
+   * @param peers as {@link io.kvorum.raft.internal.rpc.PeerLinks#ask}
    */
   public ClockQuestions(
-      GroupClock clock,
-      Supplier<Set<String>> others,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
-      Ticker ticker) {
+      GroupClock clock, Supplier<Set<String>> others, Peers peers, Ticker ticker) {
     this.clock = clock;
     this.others = others;
-    this.ask = ask;
+    this.peers = peers;
     this.ticker = ticker;
     this.begun = ticker.nanos();
     this.asked = begun;
@@ -60,17 +56,16 @@ public final class ClockQuestions {
   private void ask(String replica) {
     long now = ticker.nanos();
     CompletableFuture<Void> unused =
-        ask.apply(replica, new PeerRequest.Clock())
-            .handle(
-                (answer, error) -> {
-                  if (answer instanceof PeerAnswer.Clock told) {
-                    clock.heard(replica, told.epochMillis(), now);
-                  }
-                  // A refusal, too: of a replica of version 0.1, which does not know the question.
-                  if (answer != null) {
+        peers
+            .call(replica, new PeerRequest.Clock())
+            .thenAccept(
+                response -> {
+                  response
+                      .answer()
+                      .ifPresent(told -> clock.heard(replica, told.epochMillis(), now));
+                  if (response.failure().isEmpty()) { // a replica that refuses will refuse again
                     answered.add(replica);
                   }
-                  return null;
                 });
   }
 }

@@ -64,9 +64,36 @@ public final class LegacyClient {
     } else if (request instanceof PeerRequest.Call call) {
       return client.call(call.call());
     }
+    return client
+        .askReplica(request)
+        .thenCompose(
+            answer ->
+                answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID
+                    ? client.askFirstRelease(request, refused)
+                    : CompletableFuture.completedFuture(answer));
+  }
+
+  private CompletableFuture<PeerAnswer> askReplica(PeerRequest request) {
     return PeerGrammar.knows(request)
-        ? client.exchange(PeerGrammar.encode(request), PeerGrammar::decodeAnswer)
+        ? exchange(PeerGrammar.encode(request), PeerGrammar::decodeAnswer)
         : tooOld();
+  }
+
+  /* Release 0.1 reads no term in a question for an index. It knows no greeting, but tells its term. */
+  private CompletableFuture<PeerAnswer> askFirstRelease(PeerRequest request, PeerAnswer refused) {
+    if (request instanceof PeerRequest.ReadIndex read && read.term().isPresent()) {
+      return askReplica(
+          new PeerRequest.ReadIndex(read.asker(), read.timeoutMillis(), read.byLease()));
+    } else if (request instanceof PeerRequest.Greeting greeting) {
+      return askReplica(new PeerRequest.TermProbe(greeting.asker()))
+          .thenApply(
+              answer ->
+                  answer instanceof PeerAnswer.Term told
+                      ? new PeerAnswer.Acquainted(
+                          told.term(), true, false, false, false, PeerAnswer.Acquainted.NO_CLOCK)
+                      : answer);
+    }
+    return CompletableFuture.completedFuture(refused);
   }
 
   private static CompletableFuture<PeerAnswer> tooOld() {

@@ -71,7 +71,7 @@ public final class Maintenance implements AutoCloseable {
     this.log = log;
     this.clock = clock;
     this.scheduler = scheduler;
-    this.clocks = new ClockQuestions(clock, server::others, links::ask, scheduler);
+    this.clocks = new ClockQuestions(clock, server::others, links, scheduler);
     this.due = new MaintenancePlan(store, retention.toMillis());
     this.newestCommits = new NewestCommits(retention.toNanos());
     this.collection = new GarbageCollection(store, this::rest, scheduler);

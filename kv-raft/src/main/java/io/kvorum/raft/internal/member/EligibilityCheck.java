@@ -8,7 +8,8 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.clock.GroupClock;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -27,7 +28,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
@@ -123,7 +123,7 @@ public final class EligibilityCheck implements AutoCloseable {
       Memory memory,
       PeerIncarnations incarnations,
       VotingEligibility eligibility,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
+      Peers peers,
       Barrier barrier,
       GroupClock clock,
       BooleanSupplier leads,
@@ -325,11 +325,12 @@ public final class EligibilityCheck implements AutoCloseable {
       return CompletableFuture.completedFuture(hasForgotten);
     }
     return others
-        .ask(where, greeting(new TreeSet<>(Set.of(peer))))
+        .call(where, greeting(new TreeSet<>(Set.of(peer))))
+        .thenApply(Response::orFail)
         .thenApply(
-            answer ->
+            response ->
                 hasForgotten
-                    || (answer instanceof PeerAnswer.Acquainted known && known.outdatesAsker()));
+                    || response.answer().filter(PeerAnswer.Acquainted::outdatesAsker).isPresent());
   }
 
   /**
@@ -343,14 +344,9 @@ public final class EligibilityCheck implements AutoCloseable {
     EligibilityCheck first = ofNode;
     return scheduler.orTimeout(
         others
-            .ask(where, greeting)
-            .thenCompose(
-                answer ->
-                    answer instanceof PeerAnswer.Refused refused
-                            && refused.refusal() == Refusal.INVALID
-                        ? others.ask(where, new PeerRequest.TermProbe(self)) // one of version 0.1
-                        : CompletableFuture.completedFuture(answer))
-            .thenApply(answer -> standing(peer, answer, now))
+            .call(where, greeting)
+            .thenApply(response -> response.orThrow(refused -> new KvException(refused.why())))
+            .thenApply(known -> standing(peer, known, now))
             .thenCompose(
                 standing ->
                     first == null
@@ -380,20 +376,16 @@ public final class EligibilityCheck implements AutoCloseable {
     beginRounds();
   }
 
-  private Standing standing(String peer, PeerAnswer answer, long askedNanos) {
-    if (answer instanceof PeerAnswer.Acquainted known) {
+  private Standing standing(String peer, PeerAnswer.Acquainted known, long askedNanos) {
+    if (known.epochMillis() != PeerAnswer.Acquainted.NO_CLOCK) {
       clock.heard(peer, known.epochMillis(), askedNanos);
-      return new Standing(
-          known.term(),
-          known.remembers(),
-          known.outdatesAsker(),
-          known.beganWithAsker(),
-          known.isAfterRemoval());
-    } else if (answer instanceof PeerAnswer.Term term) {
-      return new Standing(term.term(), true, false, false, false);
     }
-    throw new KvException(
-        answer instanceof PeerAnswer.Refused refused ? refused.why() : String.valueOf(answer));
+    return new Standing(
+        known.term(),
+        known.remembers(),
+        known.outdatesAsker(),
+        known.beganWithAsker(),
+        known.isAfterRemoval());
   }
 
   /* Another replica has seen a later start of this one, so this directory is an older copy. */
@@ -525,14 +517,16 @@ public final class EligibilityCheck implements AutoCloseable {
   /* Records the position durably, because the group may need this replica's vote after a restart,
    * before the replica has passed the barrier. */
   private void joinBehind(Worker worker, String leader, long index) {
-    PeerAnswer answer =
+    Response<PeerAnswer.Acquainted> response =
         Waiting.until(
             scheduler.deadline(Duration.ofMillis(others.answerMillis())),
-            others.ask(leader, greeting(members())),
+            others.call(leader, greeting(members())).thenApply(Response::orFail),
             UnavailableException::new);
-    if (!(answer instanceof PeerAnswer.Acquainted known)) {
-      throw new UnavailableException(leader + " does not tell its term: " + answer, null);
-    }
+    PeerAnswer.Acquainted known =
+        response.orThrow(
+            refused ->
+                new UnavailableException(
+                    leader + " does not tell its term: " + refused.why(), null));
     LogPosition committed = new LogPosition(Math.max(eligibility.floor(), known.term()), index);
     synchronized (this) {
       if (!worker.isStopping()) {

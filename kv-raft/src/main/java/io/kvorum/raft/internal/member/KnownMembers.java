@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.member;
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.HashMap;
 import java.util.List;
@@ -16,7 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -36,7 +36,7 @@ public final class KnownMembers {
   private final Supplier<? extends Map<String, String>> logged;
   private final BooleanSupplier leads;
   private final BooleanSupplier isAdmitted;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
+  private final Peers links;
   private final Ticker ticker;
 
   /* Until it is admitted a replica may read the log from its beginning, with members long gone. */
@@ -58,7 +58,7 @@ public final class KnownMembers {
       Supplier<? extends Map<String, String>> logged,
       BooleanSupplier leads,
       BooleanSupplier isAdmitted,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
+      Peers links,
       Ticker ticker) {
     this.group = group;
     this.logged = logged;
@@ -113,15 +113,15 @@ public final class KnownMembers {
   }
 
   private CompletableFuture<Void> ask(String member, List<PeerAnswer.Members> answers) {
-    return ticker
-        .orTimeout(
-            links.apply(member, new PeerRequest.AskMembers()), ANSWER_SECONDS, TimeUnit.SECONDS)
+    return links
+        .call(
+            member, new PeerRequest.AskMembers(), ticker, TimeUnit.SECONDS.toMillis(ANSWER_SECONDS))
         .thenAccept(
-            answer -> {
-              if (answer instanceof PeerAnswer.Members told && told.group().equals(group)) {
-                answers.add(told);
-              }
-            });
+            response ->
+                response
+                    .answer()
+                    .filter(told -> told.group().equals(group))
+                    .ifPresent(answers::add));
   }
 
   /* A follower may not know of a removal yet, so its answer counts only if no leader has answered.

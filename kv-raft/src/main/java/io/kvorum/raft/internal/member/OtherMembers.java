@@ -3,28 +3,27 @@ package io.kvorum.raft.internal.member;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 
 /**
  * The members of the group without this replica. A replica whose directory is new has only its
  * settings to go by at first, and members may have joined and left since these were written. One
  * thread at a time may change this object.
  */
-final class OtherMembers {
+final class OtherMembers implements Peers {
 
   private static final long SHORTEST_ANSWER_MILLIS = 500;
   private static final long LONGEST_ANSWER_MILLIS = 4_000;
 
   private final String self;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+  private final Peers peers;
   private final Ticker ticker;
 
   private volatile long answerMillis = SHORTEST_ANSWER_MILLIS;
@@ -38,11 +37,7 @@ final class OtherMembers {
    *     them
    * @param peers asks a replica, by name or by address
    */
-  OtherMembers(
-      String self,
-      Set<String> members,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
-      Ticker ticker) {
+  OtherMembers(String self, Set<String> members, Peers peers, Ticker ticker) {
     this.self = self;
     this.peers = peers;
     this.ticker = ticker;
@@ -63,8 +58,9 @@ final class OtherMembers {
     return Set.copyOf(known.keySet());
   }
 
-  CompletableFuture<PeerAnswer> ask(String member, PeerRequest request) {
-    return peers.apply(known.getOrDefault(member, member), request);
+  @Override
+  public CompletableFuture<PeerAnswer> ask(String member, PeerRequest request) {
+    return peers.ask(known.getOrDefault(member, member), request);
   }
 
   /**
@@ -79,12 +75,8 @@ final class OtherMembers {
             some.stream()
                 .map(
                     member ->
-                        ticker
-                            .orTimeout(
-                                ask(member, new PeerRequest.AskMembers()),
-                                answerMillis,
-                                TimeUnit.MILLISECONDS)
-                            .handle((answer, e) -> told.put(member, toldBy(answer))))
+                        call(member, new PeerRequest.AskMembers(), ticker, answerMillis)
+                            .thenAccept(response -> told.put(member, toldBy(response))))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
     long agree = told.values().stream().filter(each -> each.keySet().equals(names())).count();
@@ -99,15 +91,14 @@ final class OtherMembers {
   }
 
   /* Empty if there was no answer. Version 0.1 changes no members. */
-  private Map<String, String> toldBy(PeerAnswer answer) {
-    if (answer instanceof PeerAnswer.Members members) {
-      Map<String, String> others = members.addresses();
-      others.remove(self);
-      return others;
+  private Map<String, String> toldBy(Response<PeerAnswer.Members> response) {
+    if (response.isInvalid()) {
+      return known;
     }
-    return answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID
-        ? known
-        : Map.of();
+    Map<String, String> others =
+        response.answer().map(PeerAnswer.Members::addresses).orElseGet(TreeMap::new);
+    others.remove(self);
+    return others;
   }
 
   private void goBy(Map<String, String> told) {

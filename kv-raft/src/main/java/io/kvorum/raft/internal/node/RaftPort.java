@@ -121,7 +121,7 @@ public final class RaftPort {
             members::known,
             server::isElected,
             eligibility::isComplete,
-            links::ask,
+            links,
             host.scheduler());
     return new GroupSeat(
         this,

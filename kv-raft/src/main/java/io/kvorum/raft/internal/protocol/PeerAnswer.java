@@ -89,7 +89,11 @@ public sealed interface PeerAnswer {
       boolean beganWithAsker,
       boolean isAfterRemoval,
       long epochMillis)
-      implements PeerAnswer {}
+      implements PeerAnswer {
+
+    /** In the place of a clock that the replica has not told. */
+    public static final long NO_CLOCK = Long.MIN_VALUE;
+  }
 
   /**
    * The clock and the feature level of the answering replica.

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.protocol;
 
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import java.lang.reflect.ParameterizedType;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedSet;
@@ -11,14 +12,26 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 /** A request of one replica to another. */
 public sealed interface PeerRequest {
 
+  /** A request with the type of its answer. The peer may refuse any request instead. */
+  sealed interface Expects<A extends PeerAnswer> extends PeerRequest {
+
+    /** The type that the request's declaration names. */
+    @SuppressWarnings("unchecked")
+    default Class<A> answerType() {
+      ParameterizedType declared = (ParameterizedType) getClass().getGenericInterfaces()[0];
+      return (Class<A>) declared.getActualTypeArguments()[0];
+    }
+  }
+
   /**
-   * Propose this command. Answered with {@link PeerAnswer.Applied} or {@link PeerAnswer.Refused}.
+   * Propose this command.
    *
    * @param timeoutMillis how long the asker will wait
    * @param mayForward whether a follower passes it on to the leader, perhaps more than once. If
    *     not, only a leader proposes it, at most once
    */
-  record Submit(ByteString command, long timeoutMillis, boolean mayForward) implements PeerRequest {
+  record Submit(ByteString command, long timeoutMillis, boolean mayForward)
+      implements Expects<PeerAnswer.Applied> {
 
     /** For the leader alone. */
     public Submit(ByteString command, long timeoutMillis) {
@@ -27,15 +40,14 @@ public sealed interface PeerRequest {
   }
 
   /**
-   * What is your term, and for how long do you support me? Answered with {@link PeerAnswer.Term}.
+   * What is your term, and for how long do you support me?
    *
    * @param asker who asks, as the leader
    */
-  record TermProbe(String asker) implements PeerRequest {}
+  record TermProbe(String asker) implements Expects<PeerAnswer.Term> {}
 
   /**
-   * Up to where must a read that begins now have applied the log? Answered with {@link
-   * PeerAnswer.Index} or {@link PeerAnswer.Refused}.
+   * Up to where must a read that begins now have applied the log?
    *
    * @param asker the asking replica, which is sent the commit index at once
    * @param timeoutMillis how long the asker will wait
@@ -44,7 +56,7 @@ public sealed interface PeerRequest {
    *     refuses a question with a term as {@link Refusal#INVALID}
    */
   record ReadIndex(String asker, long timeoutMillis, boolean byLease, OptionalLong term)
-      implements PeerRequest {
+      implements Expects<PeerAnswer.Index> {
 
     /** Without a term. */
     public ReadIndex(String asker, long timeoutMillis, boolean byLease) {
@@ -53,12 +65,11 @@ public sealed interface PeerRequest {
   }
 
   /**
-   * You lead: hand leadership over to this replica. Answered with {@link PeerAnswer.Done} or {@link
-   * PeerAnswer.Refused}.
+   * You lead: hand leadership over to this replica.
    *
    * @param timeoutMillis how long the asker will wait
    */
-  record Transfer(String to, long timeoutMillis) implements PeerRequest {}
+  record Transfer(String to, long timeoutMillis) implements Expects<PeerAnswer.Done> {}
 
   /**
    * I have started: do you know a later start of mine, and what is your term? Answered with {@link
@@ -77,7 +88,7 @@ public sealed interface PeerRequest {
       SortedSet<String> members,
       String address,
       List<String> earlier)
-      implements PeerRequest {
+      implements Expects<PeerAnswer.Acquainted> {
 
     /** Without earlier starts. */
     public Greeting(
@@ -90,19 +101,19 @@ public sealed interface PeerRequest {
    * What does the clock of your host say, and what can your release do? Answered with {@link
    * PeerAnswer.Clock}, by version 0.1 with {@link Refusal#INVALID}.
    */
-  record Clock() implements PeerRequest {}
+  record Clock() implements Expects<PeerAnswer.Clock> {}
 
   /**
    * Who are the members of your group? Answered with {@link PeerAnswer.Members}, by version 0.1
    * with {@link Refusal#INVALID}, as the next two.
    */
-  record AskMembers() implements PeerRequest {}
+  record AskMembers() implements Expects<PeerAnswer.Members> {}
 
   /**
    * Have you caught up, and are you fit to lead? Answered from memory with {@link
    * PeerAnswer.Condition}, by versions 0.1 and 0.2 with {@link Refusal#INVALID}.
    */
-  record AskCondition() implements PeerRequest {}
+  record AskCondition() implements Expects<PeerAnswer.Condition> {}
 
   /**
    * You lead: take this replica into the group. Answered with {@link PeerAnswer.Done} when it is a
@@ -112,7 +123,7 @@ public sealed interface PeerRequest {
    * @param asLearner whether it may stay a learner; a leader that places no replicas ignores this
    */
   record AddMember(String id, String address, long timeoutMillis, boolean asLearner)
-      implements PeerRequest {
+      implements Expects<PeerAnswer.Done> {
 
     /** As a voter. */
     public AddMember(String id, String address, long timeoutMillis) {
@@ -125,7 +136,7 @@ public sealed interface PeerRequest {
    *
    * @param timeoutMillis how long the asker will wait
    */
-  record RemoveMember(String id, long timeoutMillis) implements PeerRequest {}
+  record RemoveMember(String id, long timeoutMillis) implements Expects<PeerAnswer.Done> {}
 
   /**
    * What is the checksum of this part of the log that you have applied? Answered with {@link
@@ -133,15 +144,14 @@ public sealed interface PeerRequest {
    *
    * @param window which part, see {@code io.kvorum.fsm.LogDigests}
    */
-  record Digest(long window) implements PeerRequest {}
+  record Digest(long window) implements Expects<PeerAnswer.Digest> {}
 
   /**
-   * You lead: hold up the writes of the group for a moment. Answered with {@link PeerAnswer.Paused}
-   * or {@link PeerAnswer.Refused}.
+   * You lead: hold up the writes of the group for a moment.
    *
    * @param silenceMillis for how long, if I say nothing more; 0: as long as is usual
    */
-  record Pause(long silenceMillis) implements PeerRequest {
+  record Pause(long silenceMillis) implements Expects<PeerAnswer.Paused> {
     /** Of the usual length. */
     public Pause() {
       this(0);
@@ -156,13 +166,10 @@ public sealed interface PeerRequest {
    * @param after all later commits get higher timestamps, and the writes are held up further; 0: go
    *     on
    */
-  record Resume(long number, long after) implements PeerRequest {}
+  record Resume(long number, long after) implements Expects<PeerAnswer.Done> {}
 
-  /**
-   * You lead: up to which timestamp will nothing more commit? Answered with {@link
-   * PeerAnswer.Closed} or {@link PeerAnswer.Refused}.
-   */
-  record CloseTimestamp() implements PeerRequest {}
+  /** You lead: up to which timestamp will nothing more commit? */
+  record CloseTimestamp() implements Expects<PeerAnswer.Closed> {}
 
   /**
    * About turns of transactions on a contended key. Answered with {@link PeerAnswer.Done}, by
@@ -172,7 +179,8 @@ public sealed interface PeerRequest {
    * @param ageNanos for {@link Step#TAKE}: how long ago the oldest call began that waits for the
    *     turn
    */
-  record Turn(Step step, long number, ByteString key, long ageNanos) implements PeerRequest {
+  record Turn(Step step, long number, ByteString key, long ageNanos)
+      implements Expects<PeerAnswer.Done> {
 
     /** Without an age. */
     public Turn(Step step, long number, ByteString key) {
@@ -198,25 +206,22 @@ public sealed interface PeerRequest {
     }
   }
 
-  /**
-   * Store a blob of a large value. Answered with {@link PeerAnswer.BlobStored} or {@link
-   * PeerAnswer.Refused}.
-   */
-  record StoreBlob(Blob blob, ByteString content) implements PeerRequest {}
+  /** Store a blob of a large value. */
+  record StoreBlob(Blob blob, ByteString content) implements Expects<PeerAnswer.BlobStored> {}
 
   /**
    * Give me a blob of a large value. Answered with {@link PeerAnswer.BlobIs}, or {@link
    * PeerAnswer.Refused} if that cannot be told now.
    */
-  record FetchBlob(Blob blob) implements PeerRequest {}
+  record FetchBlob(Blob blob) implements Expects<PeerAnswer.BlobIs> {}
 
   /**
    * Do you hold every blob of a large value that your store refers to, when you have applied this
-   * entry of the log? Answered with {@link PeerAnswer.Done} or {@link PeerAnswer.Refused}.
+   * entry of the log?
    *
    * @param upload asks for the blobs of this upload only; 0: for all
    */
-  record HoldsBlobs(long index, long upload) implements PeerRequest {}
+  record HoldsBlobs(long index, long upload) implements Expects<PeerAnswer.Done> {}
 
   /**
    * Heartbeats of Raft for several groups of your node, one for each. Answered with {@link
@@ -225,12 +230,12 @@ public sealed interface PeerRequest {
    *
    * @param beats each a request to append nothing, as Ratis writes it
    */
-  record Heartbeats(List<ByteString> beats) implements PeerRequest {
+  record Heartbeats(List<ByteString> beats) implements Expects<PeerAnswer.Heartbeats> {
     public Heartbeats {
       beats = List.copyOf(beats);
     }
   }
 
-  /** A call of a client. Answered with {@link PeerAnswer.Result} or {@link PeerAnswer.Refused}. */
-  record Call(CallProto call) implements PeerRequest {}
+  /** A call of a client. */
+  record Call(CallProto call) implements Expects<PeerAnswer.Result> {}
 }

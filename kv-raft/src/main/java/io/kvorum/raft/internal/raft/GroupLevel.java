@@ -7,7 +7,7 @@ import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -18,7 +18,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -97,7 +96,7 @@ public final class GroupLevel {
   private final Stored stored;
   private final Limit limit;
   private final Supplier<Set<String>> others;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Peers peers;
   private final BooleanSupplier leads;
   private final IntFunction<CompletableFuture<?>> raise;
   private final Scheduler scheduler;
@@ -108,7 +107,7 @@ public final class GroupLevel {
   /**
    * @param self the name of this replica
    * @param others the members without this replica, by name, learners included
-   * @param ask asks one of these members
+   * @param peers asks one of these members
    * @param leads whether this replica is the leader
    * @param raise has the log raise the level; ends when that is done or has failed
    */
@@ -117,7 +116,7 @@ public final class GroupLevel {
       Stored stored,
       Limit limit,
       Supplier<Set<String>> others,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
+      Peers peers,
       BooleanSupplier leads,
       IntFunction<CompletableFuture<?>> raise,
       Scheduler scheduler) {
@@ -125,7 +124,7 @@ public final class GroupLevel {
     this.stored = stored;
     this.limit = limit;
     this.others = others;
-    this.ask = ask;
+    this.peers = peers;
     this.leads = leads;
     this.raise = raise;
     this.scheduler = scheduler;
@@ -309,12 +308,14 @@ public final class GroupLevel {
   }
 
   private CompletableFuture<Offer> offerOf(String peer) {
-    return askBriefly(peer, new PeerRequest.Clock())
+    return peers
+        .call(peer, new PeerRequest.Clock(), scheduler, ANSWER_MILLIS)
         .thenCompose(
-            answer -> {
-              if (!(answer instanceof PeerAnswer.Clock told)) {
+            response -> {
+              PeerAnswer.Clock told = response.answer().orElse(null);
+              if (told == null) {
                 return CompletableFuture.completedFuture(
-                    answer instanceof PeerAnswer.Refused no && no.refusal() == Refusal.INVALID
+                    response.isInvalid()
                         ? new Offer(FeatureLevel.FIRST, FeatureLevel.FIRST)
                         : Offer.SILENT);
               }
@@ -327,15 +328,13 @@ public final class GroupLevel {
 
   /* A hold and an older release give the same first answer. */
   private CompletableFuture<Offer> withRelease(String peer, int allowed) {
-    return askBriefly(peer, new PeerRequest.AskMembers())
+    return peers
+        .call(peer, new PeerRequest.AskMembers(), scheduler, ANSWER_MILLIS)
         .thenApply(
-            answer ->
-                answer instanceof PeerAnswer.Members told
-                    ? new Offer(allowed, told.level())
-                    : Offer.SILENT);
-  }
-
-  private CompletableFuture<PeerAnswer> askBriefly(String peer, PeerRequest request) {
-    return scheduler.orTimeout(ask.apply(peer, request), ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+            response ->
+                response
+                    .answer()
+                    .map(told -> new Offer(allowed, told.level()))
+                    .orElse(Offer.SILENT));
   }
 }

@@ -5,16 +5,13 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A replica that is to become a member. Its identity is checked first: Raft would wait a minute for
@@ -40,14 +37,8 @@ public record Newcomer(String id, String address) {
   public CompletableFuture<Void> check(
       PeerLinks links, UUID group, int level, SortedMap<String, String> members, Ticker ticker) {
     PeerLinks link = links.beyond(address);
-    return ticker
-        .orTimeout(
-            link.ask(address, new PeerRequest.AskMembers()), ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-        .handle(
-            (answer, error) -> {
-              judge(group, level, members, answer, error);
-              return (Void) null;
-            })
+    return link.call(address, new PeerRequest.AskMembers(), ticker, ANSWER_MILLIS)
+        .thenAccept(response -> judge(group, level, members, response))
         .whenComplete((nothing, error) -> link.close());
   }
 
@@ -55,19 +46,14 @@ public record Newcomer(String id, String address) {
       UUID group,
       int level,
       SortedMap<String, String> members,
-      @Nullable PeerAnswer answer,
-      @Nullable Throwable error) {
-    if (answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID) {
+      Response<PeerAnswer.Members> response) {
+    PeerAnswer.Members told = response.answer().orElse(null);
+    if (response.isInvalid()) {
       throw refused("runs version 0.1, which joins no group: upgrade it first");
-    } else if (!(answer instanceof PeerAnswer.Members told)) {
+    } else if (told == null) {
       throw new UnavailableException(
-          "replica "
-              + id
-              + " does not answer at "
-              + address
-              + " yet: "
-              + (error == null ? answer : CompletionCause.reason(error)),
-          error);
+          "replica " + id + " does not answer at " + address + " yet: " + response.why(),
+          response.failure().orElse(null));
     } else if (!told.self().equals(id)) {
       throw refused("is named " + told.self());
     } else if (!told.group().equals(group)) {

@@ -40,12 +40,10 @@ public final class Roster {
     if (leader.equals(server.self())) {
       return CompletableFuture.completedFuture(seen());
     }
-    return ticker
-        .orTimeout(
-            links.ask(leader, new PeerRequest.AskMembers()),
-            server.electionMaxMillis(),
-            TimeUnit.MILLISECONDS)
-        .handle((answer, e) -> answer instanceof PeerAnswer.Members told ? told.members() : seen());
+    return links
+        .call(leader, new PeerRequest.AskMembers(), ticker, server.electionMaxMillis())
+        .thenApply(
+            response -> response.answer().map(PeerAnswer.Members::members).orElseGet(this::seen));
   }
 
   /** This replica's view of the members. */

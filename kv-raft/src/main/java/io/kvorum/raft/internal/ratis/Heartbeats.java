@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.PeerIdentity;
@@ -13,7 +14,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -66,13 +66,12 @@ public final class Heartbeats implements AutoCloseable {
    *
    * @param links ask another node
    */
-  public void start(
-      String node, BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
+  public void start(String node, Peers links) {
     // A dedicated thread, because a group whose log waits for the disk blocks the sender.
     Scheduler.SYSTEM.start("kvorum-" + node + "-heartbeats", () -> run(links));
   }
 
-  private void run(BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links) {
+  private void run(Peers links) {
     try {
       while (!closing.await(periodMillis, TimeUnit.MILLISECONDS)) {
         followers
@@ -80,7 +79,7 @@ public final class Heartbeats implements AutoCloseable {
             .forEach(
                 (replica, all) -> {
                   if (all.size() > 1) {
-                    sendIfPossible(all, beats -> links.apply(replica, beats));
+                    sendIfPossible(all, links, replica);
                   }
                 });
       }
@@ -91,17 +90,15 @@ public final class Heartbeats implements AutoCloseable {
 
   /* A group may lose its leadership, or close, while it is asked: the next round skips that group.
    * */
-  private static void sendIfPossible(
-      List<Followers.Follower> all, Function<PeerRequest, CompletableFuture<PeerAnswer>> replica) {
+  private static void sendIfPossible(List<Followers.Follower> all, Peers links, String replica) {
     try {
-      send(all, replica);
+      send(all, links, replica);
     } catch (RuntimeException e) {
       Scheduler.SYSTEM.reportStep(e);
     }
   }
 
-  private static void send(
-      List<Followers.Follower> all, Function<PeerRequest, CompletableFuture<PeerAnswer>> replica) {
+  private static void send(List<Followers.Follower> all, Peers links, String replica) {
     List<Followers.Follower> quiet = new ArrayList<>();
     List<ByteString> beats = new ArrayList<>();
     Timestamp sent = Timestamp.currentTime();
@@ -116,14 +113,15 @@ public final class Heartbeats implements AutoCloseable {
       return;
     }
     CompletableFuture<Void> unused =
-        replica
-            .apply(new PeerRequest.Heartbeats(beats))
+        links
+            .call(replica, new PeerRequest.Heartbeats(beats))
             .thenAccept(
-                answer -> {
-                  if (answer instanceof PeerAnswer.Heartbeats told
-                      && told.replies().size() == quiet.size()) {
+                response -> {
+                  List<ByteString> replies =
+                      response.answer().map(PeerAnswer.Heartbeats::replies).orElse(List.of());
+                  if (replies.size() == quiet.size()) {
                     for (int i = 0; i < quiet.size(); i++) {
-                      answered(quiet.get(i), told.replies().get(i), sent);
+                      answered(quiet.get(i), replies.get(i), sent);
                     }
                   }
                 })

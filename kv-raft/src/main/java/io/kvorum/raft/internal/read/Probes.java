@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.read;
 
-import io.kvorum.raft.internal.protocol.NotConfirmedException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.OpenCalls;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.ArrayList;
@@ -12,8 +14,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The probes of one round. They are the most expensive part of a read, so at first no more replicas
@@ -29,7 +29,7 @@ final class Probes extends OpenCalls.Call {
   private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Round round;
-  private final Function<String, CompletableFuture<PeerAnswer>> probe;
+  private final Peers peers;
   private final Scheduler scheduler;
   private final long roundNanos;
   private final List<String> first = new ArrayList<>();
@@ -40,14 +40,9 @@ final class Probes extends OpenCalls.Call {
    * @param preferred the replicas that are asked first
    * @param roundNanos after which, once all are asked, the round fails
    */
-  Probes(
-      Round round,
-      Set<String> preferred,
-      Function<String, CompletableFuture<PeerAnswer>> probe,
-      Scheduler scheduler,
-      long roundNanos) {
+  Probes(Round round, Set<String> preferred, Peers peers, Scheduler scheduler, long roundNanos) {
     this.round = round;
-    this.probe = probe;
+    this.peers = peers;
     this.scheduler = scheduler;
     this.roundNanos = roundNanos;
     this.rest = new ArrayList<>(round.others());
@@ -87,24 +82,17 @@ final class Probes extends OpenCalls.Call {
 
   private void ask(String peer) {
     CompletableFuture<Void> unused =
-        probe
-            .apply(peer)
-            .handle(
-                (answer, error) -> {
-                  count(peer, answer, error);
-                  return null;
-                });
+        peers
+            .call(peer, new PeerRequest.TermProbe(round.self()))
+            .thenAccept(response -> count(peer, response));
   }
 
-  private void count(String peer, @Nullable PeerAnswer answer, @Nullable Throwable error) {
-    if (answer instanceof PeerAnswer.Term term) {
+  private void count(String peer, Response<PeerAnswer.Term> response) {
+    PeerAnswer.Term term = response.answer().orElse(null);
+    if (term != null) {
       round.answered(peer, term.term(), term.promiseMillis());
     } else {
-      round.silent(
-          peer,
-          answer instanceof PeerAnswer.Refused refused
-              ? refused.why()
-              : NotConfirmedException.why(error));
+      round.silent(peer, response.why());
       askRest();
     }
   }

@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.read;
 
 import io.kvorum.raft.internal.protocol.NotConfirmedException;
-import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.OpenCalls;
@@ -57,13 +56,7 @@ final class QuorumRounds {
           new NotConfirmedException("this replica does not lead"));
     }
     Round round = new Round(term, server.self(), server.voters());
-    Probes probes =
-        new Probes(
-            round,
-            lastMajority,
-            peer -> peers.ask(peer, new PeerRequest.TermProbe(server.self())),
-            scheduler,
-            roundNanos);
+    Probes probes = new Probes(round, lastMajority, peers, scheduler, roundNanos);
     probes.begin(patient);
     return round.verdict().thenApply(confirmation -> granted(confirmation, began));
   }

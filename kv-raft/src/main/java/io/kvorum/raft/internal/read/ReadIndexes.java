@@ -3,9 +3,7 @@ package io.kvorum.raft.internal.read;
 
 import io.kvorum.api.KvException;
 import io.kvorum.raft.internal.protocol.NotConfirmedException;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.raft.Voters;
@@ -168,38 +166,14 @@ public final class ReadIndexes {
     // The leader gets a little less time, so that its own verdict still arrives here in time.
     PeerRequest.ReadIndex question =
         new PeerRequest.ReadIndex(server.self(), millis * 9 / 10, byLease, ownTerm.apply(leader));
-    return scheduler
-        .orTimeout(
-            ask(request -> peers.ask(leader, request), question),
-            millis,
-            TimeUnit.MILLISECONDS) // the leader may have fallen silent
-        .handle((answer, error) -> indexOf(leader, answer, error));
-  }
-
-  /** Asks once more, without the term, if the leader runs version 0.1. */
-  static CompletableFuture<PeerAnswer> ask(
-      Function<PeerRequest, CompletableFuture<PeerAnswer>> leader, PeerRequest.ReadIndex question) {
-    return leader
-        .apply(question)
-        .thenCompose(
-            answer ->
-                answer instanceof PeerAnswer.Refused refused && refused.refusal() == Refusal.INVALID
-                    ? leader.apply(
-                        new PeerRequest.ReadIndex(
-                            question.asker(), question.timeoutMillis(), question.byLease()))
-                    : CompletableFuture.completedFuture(answer));
-  }
-
-  private static long indexOf(
-      String leader, @Nullable PeerAnswer answer, @Nullable Throwable error) {
-    if (answer instanceof PeerAnswer.Index index) {
-      return index.index();
-    }
-    String why =
-        answer instanceof PeerAnswer.Refused refused
-            ? refused.why()
-            : NotConfirmedException.why(error);
-    throw new NotConfirmedException(leader + ": " + why);
+    return peers
+        .call(leader, question, scheduler, millis) // the leader may have fallen silent
+        .thenApply(
+            response ->
+                response
+                    .answer()
+                    .orElseThrow(() -> new NotConfirmedException(leader + ": " + response.why()))
+                    .index());
   }
 
   /* Whichever replica leads at the moment of a question. */

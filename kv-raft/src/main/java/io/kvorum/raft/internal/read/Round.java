@@ -47,6 +47,10 @@ final class Round {
     return verdict;
   }
 
+  String self() {
+    return self;
+  }
+
   /** The voters to ask; empty when this replica is a majority on its own. */
   Set<String> others() {
     if (verdict.isDone()) {

@@ -4,13 +4,15 @@ package io.kvorum.raft.internal.remote;
 import io.kvorum.api.KvException;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.NodeProto.StatusProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.rpc.NeverSentException;
-import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.rpc.Peers;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -24,24 +26,17 @@ public enum CallEffect {
   /** The call may take effect although its answer is lost. */
   CHANGES;
 
-  /**
-   * The result of a call. The future fails with the exception that a refusal or a loss stands for.
-   */
-  public CompletableFuture<ResultProto> result(
-      String address, CompletableFuture<PeerAnswer> asked) {
-    return asked.handle(
-        (answer, error) -> {
-          if (answer instanceof PeerAnswer.Result result) {
-            return result.result();
-          } else if (answer instanceof PeerAnswer.Refused refused) {
-            throw refusal(address, refused);
-          } else if (error == null) {
-            throw lost(address + " has answered " + answer, null);
-          }
-          throw lost(
-              address + " does not answer: " + CompletionCause.reason(error),
-              CompletionCause.of(error));
-        });
+  /** Makes a call. The future fails with the exception that a refusal or a loss stands for. */
+  public CompletableFuture<ResultProto> call(Peers peers, String address, CallProto call) {
+    return peers
+        .call(address, new PeerRequest.Call(call))
+        .thenApply(
+            response -> {
+              if (response.failure().isPresent()) {
+                throw lost(address + " does not answer: " + response.why(), response.cause());
+              }
+              return response.orThrow(refused -> refusal(address, refused)).result();
+            });
   }
 
   /** The exception for a call whose answer has not come. */

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
-import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.raft.Absence;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -44,7 +45,7 @@ final class Failover {
   record Answered(String member, ResultProto result) {}
 
   private final LeaderCache leaderCache;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
+  private final Peers links;
   private final Scheduler scheduler;
   private final Serving serving;
   private final Supplier<Optional<String>> denial;
@@ -61,7 +62,7 @@ final class Failover {
    */
   Failover(
       LeaderCache leaderCache,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
+      Peers links,
       Scheduler scheduler,
       Serving serving,
       Supplier<Optional<String>> denial) {
@@ -144,12 +145,10 @@ final class Failover {
 
   /** Makes a call that only this member can answer, once. */
   CompletableFuture<ResultProto> askOne(String member, CallProto.Builder call, Deadline deadline) {
-    return CallEffect.READS.result(
-        member,
-        scheduler.orTimeout(
-            links.apply(member, new PeerRequest.Call(call.build())),
-            share(deadline),
-            TimeUnit.MILLISECONDS));
+    Peers bounded =
+        (peer, request) ->
+            scheduler.orTimeout(links.ask(peer, request), share(deadline), TimeUnit.MILLISECONDS);
+    return CallEffect.READS.call(bounded, member, call.build());
   }
 
   /* Half of the time that is left, so that another member can be asked, too. */
@@ -203,35 +202,32 @@ final class Failover {
       asked.add(member);
       long millis = share(deadline);
       // With an eighth less, the member can say what holds it up while the caller still waits.
-      CompletableFuture<PeerAnswer> answer =
-          links.apply(member, new PeerRequest.Call(call.apply(Math.max(1, millis - millis / 8))));
+      PeerRequest.Call request = new PeerRequest.Call(call.apply(Math.max(1, millis - millis / 8)));
+      CompletableFuture<PeerAnswer> answer = links.ask(member, request);
       Future<?> timeout =
           scheduler.after(
               Math.min(TimeUnit.MILLISECONDS.toNanos(millis), deadline.remainingNanos()),
               () -> answer.completeExceptionally(new TimeoutException()));
       scheduler.watch(
-          answer.handle(
-              (told, error) -> {
-                if (timeout != null) {
-                  timeout.cancel(false);
-                }
-                answered(member, told, error);
-                return member;
-              }));
+          Response.to(request, answer)
+              .thenAccept(
+                  response -> {
+                    if (timeout != null) {
+                      timeout.cancel(false);
+                    }
+                    answered(member, response);
+                  }));
     }
 
-    private void answered(String member, @Nullable PeerAnswer answer, @Nullable Throwable error) {
-      if (answer instanceof PeerAnswer.Result result) {
-        routes.note(result.result());
-        end.complete(new Answered(member, result.result()));
-      } else if (answer instanceof PeerAnswer.Refused refused
-          && !Status.isOfReplica(refused.status())) {
-        end.completeExceptionally(refused.exception());
+    private void answered(String member, Response<PeerAnswer.Result> response) {
+      ResultProto result = response.answer().map(PeerAnswer.Result::result).orElse(null);
+      if (result != null) {
+        routes.note(result);
+        end.complete(new Answered(member, result));
+      } else if (response.refusal().filter(no -> !Status.isOfReplica(no.status())).isPresent()) {
+        end.completeExceptionally(response.cause());
       } else {
-        Throwable why =
-            answer instanceof PeerAnswer.Refused refused
-                ? refused.exception()
-                : error == null ? new KvException("it has answered " + answer) : error;
+        Throwable why = response.cause();
         leaderCache.doubt(member);
         again(member + ": " + CompletionCause.reason(why), why);
       }

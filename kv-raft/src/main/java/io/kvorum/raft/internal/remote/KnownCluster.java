@@ -11,13 +11,13 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,12 +127,12 @@ public final class KnownCluster {
   }
 
   /** Asks a node for its report; fails if the client must not use the node. */
-  CompletableFuture<ResultProto> check(Function<PeerRequest, CompletableFuture<PeerAnswer>> node) {
+  CompletableFuture<ResultProto> check(Peers peers, String node) {
     long asked = scheduler.nanos();
-    return ask(node, RemoteLevel.REPORT)
+    return ask(peers, node, RemoteLevel.REPORT)
         .thenCompose(
             report ->
-                chooseHistory(node, report.getFactsOrDefault("history", "none"))
+                chooseHistory(peers, node, report.getFactsOrDefault("history", "none"))
                     .thenApply(
                         chosen -> {
                           accept(report.getFactsMap(), asked);
@@ -141,30 +141,21 @@ public final class KnownCluster {
   }
 
   /* Only the lineage tells whether a history continues a cluster that had none. */
-  private CompletableFuture<?> chooseHistory(
-      Function<PeerRequest, CompletableFuture<PeerAnswer>> node, String told) {
+  private CompletableFuture<?> chooseHistory(Peers peers, String node, String told) {
     Meeting meeting = met;
     if (meeting == null || history != null || told.equals("none")) {
       return CompletableFuture.completedFuture(told);
     }
     ReadProto.Builder record = Protos.applied(0).setKey(Protos.bytes(Lineage.recordKey()));
-    return ask(node, CallProto.newBuilder().setRecord(record).build())
+    return ask(peers, node, CallProto.newBuilder().setRecord(record).build())
         .thenApply(found -> found.getEntriesList().stream().findAny().map(Protos::value))
         .thenAccept(bytes -> choose(meeting, told, Lineage.decode(bytes.orElse(null))));
   }
 
-  private static CompletableFuture<ResultProto> ask(
-      Function<PeerRequest, CompletableFuture<PeerAnswer>> node, CallProto call) {
-    return node.apply(new PeerRequest.Call(call))
-        .thenApply(
-            answer -> {
-              if (answer instanceof PeerAnswer.Result told) {
-                return told.result();
-              }
-              throw answer instanceof PeerAnswer.Refused refused
-                  ? refused.exception()
-                  : refusal("it has answered " + answer);
-            });
+  private static CompletableFuture<ResultProto> ask(Peers peers, String node, CallProto call) {
+    return peers
+        .call(node, new PeerRequest.Call(call))
+        .thenApply(response -> response.orThrow(PeerAnswer.Refused::exception).result());
   }
 
   /** The history; null until a node has reported one. */

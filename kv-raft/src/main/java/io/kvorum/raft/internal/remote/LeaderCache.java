@@ -3,7 +3,9 @@ package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +63,7 @@ public final class LeaderCache {
   }
 
   private final @Nullable UUID group;
-  private final Function<String, CompletableFuture<PeerAnswer>> askMembers;
+  private final Peers peers;
   private final Supplier<Set<String>> nodes;
   private final @Nullable String contact;
   private final Ticker ticker;
@@ -78,19 +79,19 @@ public final class LeaderCache {
    * Knows nothing yet.
    *
    * @param group the id of the Raft group; answers for another group do not count. Null: any
-   * @param askMembers asks a node for the members of the group
+   * @param peers reaches the nodes that are asked for the members of the group
    * @param nodes all nodes that may have a replica
    * @param contact stands in for the leader, unless it has failed later than the leader; may be
    *     null
    */
   public LeaderCache(
       @Nullable UUID group,
-      Function<String, CompletableFuture<PeerAnswer>> askMembers,
+      Peers peers,
       Supplier<Set<String>> nodes,
       @Nullable String contact,
       Ticker ticker) {
     this.group = group;
-    this.askMembers = askMembers;
+    this.peers = peers;
     this.nodes = nodes;
     this.contact = contact;
     this.ticker = ticker;
@@ -237,37 +238,34 @@ public final class LeaderCache {
     if (earlier != null) {
       return earlier;
     }
+    PeerRequest.AskMembers request = new PeerRequest.AskMembers();
     CompletableFuture<PeerAnswer> asked =
-        CompletableFuture.completedFuture(node).thenCompose(askMembers);
+        CompletableFuture.completedFuture(node).thenCompose(peer -> peers.ask(peer, request));
     CompletableFuture<Boolean> unused =
-        ticker
-            .orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-            .handle(
-                (answer, error) -> {
-                  Optional<Told> told = answered(node, answer, error);
+        Response.to(request, ticker.orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS))
+            .thenApply(
+                response -> {
+                  Optional<Told> told = answered(node, response);
                   unanswered.remove(node);
                   return end.complete(told);
                 });
     return end;
   }
 
-  private Optional<Told> answered(
-      String node, @Nullable PeerAnswer answer, @Nullable Throwable error) {
-    if (answer instanceof PeerAnswer.Members view
-        && (group == null || view.group().equals(group))) {
+  private Optional<Told> answered(String node, Response<PeerAnswer.Members> response) {
+    PeerAnswer.Members view = response.answer().orElse(null);
+    if (view != null && (group == null || view.group().equals(group))) {
       Told told = new Told(node, view);
       troubles.remove(node);
       learn(view, told.isOfLeader());
       return Optional.of(told);
-    } else if (error != null && CompletionCause.of(error) instanceof TimeoutException) {
+    } else if (response.failure().orElse(null) instanceof TimeoutException) {
       troubles.put(node, NO_ANSWER); // a leader may be that busy
     } else {
       String why =
-          error != null
-              ? CompletionCause.reason(error).replace(node + " could not be reached: ", "")
-              : answer instanceof PeerAnswer.Refused refused
-                  ? refused.why()
-                  : "it is of another cluster";
+          view != null
+              ? "it is of another cluster"
+              : response.why().replace(node + " could not be reached: ", "");
       troubles.put(node, why);
       depose(node);
     }

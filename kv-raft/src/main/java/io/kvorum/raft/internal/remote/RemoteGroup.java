@@ -31,6 +31,7 @@ import io.kvorum.raft.internal.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.raft.GroupLevel;
@@ -152,12 +153,12 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
                 context.id(),
                 context.blobs(),
                 () -> new Voters(leaderCache.voters(), Set.of()),
-                links::ask,
+                links,
                 links::unreachable));
     this.large =
         new LargeReads(
             store,
-            new BlobSource(context.blobs(), false, this::nodes, links::ask),
+            new BlobSource(context.blobs(), false, this::nodes, links),
             context.blobs().readers(),
             context.scheduler());
     this.reads = reads(Scope.GROUP, (options, deadline) -> {});
@@ -190,8 +191,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         .thenCompose(accepted -> links.ask(member, request));
   }
 
-  private CompletableFuture<PeerAnswer> askMembers(String node) {
-    PeerRequest members = new PeerRequest.AskMembers();
+  private CompletableFuture<PeerAnswer> askMembers(String node, PeerRequest members) {
     return cluster == null
         ? links.ask(node, members)
         : check(cluster, node).thenCompose(accepted -> links.ask(node, members));
@@ -199,7 +199,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   private CompletableFuture<Void> check(KnownCluster known, String node) {
     return known
-        .check(request -> links.ask(node, request))
+        .check(links, node)
         .thenAccept(
             report -> {
               routes().note(report);
@@ -282,15 +282,20 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         return links.ask(peer, request);
       }
       boolean mayForward = leaderCache.isContact(peer);
-      return askMember(
-              peer, new PeerRequest.Submit(submit.command(), submit.timeoutMillis(), mayForward))
-          .whenComplete(
-              (answer, error) -> {
-                if (error != null
-                    || (answer instanceof PeerAnswer.Refused refused
-                        && Status.isOfReplica(refused.status()))) {
+      PeerRequest.Submit sent =
+          new PeerRequest.Submit(submit.command(), submit.timeoutMillis(), mayForward);
+      CompletableFuture<PeerAnswer> asked = askMember(peer, sent);
+      return Response.to(sent, asked)
+          .thenCompose(
+              response -> {
+                if (response.failure().isPresent()
+                    || response
+                        .refusal()
+                        .filter(no -> Status.isOfReplica(no.status()))
+                        .isPresent()) {
                   leaderCache.doubt(peer);
                 }
+                return asked;
               });
     }
 
@@ -432,7 +437,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   @Override
   public BarrierCalls pauses() {
-    return new BarrierCalls(() -> leaderCache.leader().orElse(""), links::ask, scheduler);
+    return new BarrierCalls(() -> leaderCache.leader().orElse(""), links, scheduler);
   }
 
   // ---- the group -----------------------------------------------------------------------------
@@ -445,28 +450,33 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   @Override
   public SortedMap<String, GroupMember> members() {
     return told(new PeerRequest.AskMembers(), scheduler.deadline(READ))
-            instanceof PeerAnswer.Members told
-        ? told.members()
-        : new TreeMap<>();
+        .answer()
+        .map(PeerAnswer.Members::members)
+        .orElseGet(TreeMap::new);
   }
 
   @Override
   public void lead(String member, Deadline deadline) {
-    PeerAnswer answer =
+    Response<?> response =
         told(new PeerRequest.Transfer(member, deadline.remainingMillis()), deadline);
-    if (!(answer instanceof PeerAnswer.Done)) {
-      throw new UnavailableException("leadership did not move to " + member + ": " + answer, null);
+    if (!response.isAnswered()) {
+      throw new UnavailableException(
+          "leadership did not move to " + member + ": " + response.why(), null);
     }
   }
 
   /* The leader's answer to a request. */
-  private PeerAnswer told(PeerRequest request, Deadline deadline) {
+  private <A extends PeerAnswer> Response<A> told(
+      PeerRequest.Expects<A> request, Deadline deadline) {
     String leader =
         leaderCache
             .leader()
             .orElseThrow(() -> new UnavailableException("no leader of the group is known", null));
     try {
-      return Waiting.until(deadline, links.ask(leader, request), UnavailableException::new);
+      return Waiting.until(
+          deadline,
+          links.call(leader, request).thenApply(Response::orFail),
+          UnavailableException::new);
     } catch (KvException e) {
       leaderCache.doubt(leader); // so that the next question does not wait for it too
       throw e;

@@ -13,9 +13,7 @@ import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.FileProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.nio.file.Path;
@@ -26,7 +24,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -43,7 +40,7 @@ public final class RemoteReplica {
   private static final long KEEP_SECONDS = 20;
 
   private final String member;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links;
+  private final Peers links;
   private final Ticker ticker;
 
   /**
@@ -52,14 +49,7 @@ public final class RemoteReplica {
    * @param member its name or its address
    * @param links to its group
    */
-  public RemoteReplica(String member, PeerLinks links, Ticker ticker) {
-    this(member, links::ask, ticker);
-  }
-
-  RemoteReplica(
-      String member,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links,
-      Ticker ticker) {
+  public RemoteReplica(String member, Peers links, Ticker ticker) {
     this.member = member;
     this.links = links;
     this.ticker = ticker;
@@ -92,7 +82,7 @@ public final class RemoteReplica {
   public CompletableFuture<Commit> write(List<Mutation> mutations) {
     CallProto write = CallProto.newBuilder().setWrite(Commands.write(mutations)).build();
     return CallEffect.CHANGES
-        .result(member, links.apply(member, new PeerRequest.Call(write)))
+        .call(links, member, write)
         .thenApply(
             done ->
                 new Commit(
@@ -172,6 +162,6 @@ public final class RemoteReplica {
   }
 
   private CompletableFuture<ResultProto> send(CallProto.Builder call) {
-    return CallEffect.READS.result(member, links.apply(member, new PeerRequest.Call(call.build())));
+    return CallEffect.READS.call(links, member, call.build());
   }
 }

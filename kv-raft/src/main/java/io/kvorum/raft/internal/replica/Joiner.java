@@ -7,7 +7,7 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -15,8 +15,6 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -71,15 +69,14 @@ final class Joiner {
     String why = "no member was reached";
     for (String peer : others.get()) {
       try {
-        PeerAnswer answer = askToBeAdded(orNewerLeader(peer), address, deadline, committedBefore);
-        if (answer instanceof PeerAnswer.Done) {
+        Response<?> response =
+            askToBeAdded(orNewerLeader(peer), address, deadline, committedBefore);
+        if (response.isAnswered()) {
           return;
-        } else if (answer instanceof PeerAnswer.Refused refused) {
-          if (refused.refusal() == Refusal.INVALID) {
-            throw new InvalidArgumentException(refused.why());
-          }
-          why = refused.why();
+        } else if (response.isInvalid()) {
+          throw new InvalidArgumentException(response.why());
         }
+        why = response.why();
       } catch (KvException e) {
         why = String.valueOf(e.getMessage());
       }
@@ -112,7 +109,8 @@ final class Joiner {
 
   /* The address of the leader, if the leader has joined since this replica was told the members. */
   private String orNewerLeader(String peer) {
-    if (!(ask(peer, new PeerRequest.AskMembers()) instanceof PeerAnswer.Members told)) {
+    PeerAnswer.Members told = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
+    if (told == null) {
       return peer;
     }
     return told.members().values().stream()
@@ -122,23 +120,16 @@ final class Joiner {
         .orElse(peer);
   }
 
-  private PeerAnswer askToBeAdded(
+  private Response<?> askToBeAdded(
       String peer, String address, Deadline deadline, ObjLongConsumer<String> committedBefore) {
     findCommitted(peer, committedBefore);
     long millis = Math.max(1, deadline.remainingMillis());
-    CompletableFuture<PeerAnswer> answer =
-        deadline
-            .ticker()
-            .orTimeout(
-                links.ask(
-                    peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner)),
-                millis,
-                TimeUnit.MILLISECONDS);
-    return Waiting.until(deadline, answer, UnavailableException::new);
+    return ask(peer, new PeerRequest.AddMember(server.self(), address, millis, asLearner), millis);
   }
 
   private boolean leadsWithoutSelf(String peer) {
-    if (!(ask(peer, new PeerRequest.AskMembers()) instanceof PeerAnswer.Members told)) {
+    PeerAnswer.Members told = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
+    if (told == null) {
       return false;
     }
     GroupMember asked = told.members().get(told.self());
@@ -146,18 +137,24 @@ final class Joiner {
   }
 
   private long committed(String leader) {
-    PeerAnswer answer =
-        ask(leader, new PeerRequest.ReadIndex(server.self(), QUESTION_MILLIS, false));
-    if (answer instanceof PeerAnswer.Index index) {
-      return index.index();
-    }
-    throw new UnavailableException(leader + " does not say what is committed: " + answer, null);
+    return ask(leader, new PeerRequest.ReadIndex(server.self(), QUESTION_MILLIS, false))
+        .orThrow(
+            refused ->
+                new UnavailableException(
+                    leader + " does not say what is committed: " + refused.why(), null))
+        .index();
   }
 
-  private PeerAnswer ask(String peer, PeerRequest question) {
+  private <A extends PeerAnswer> Response<A> ask(String peer, PeerRequest.Expects<A> question) {
+    return ask(peer, question, QUESTION_MILLIS);
+  }
+
+  /* Throws a KvException if neither an answer nor a refusal comes. */
+  private <A extends PeerAnswer> Response<A> ask(
+      String peer, PeerRequest.Expects<A> request, long millis) {
     return Waiting.until(
-        ticker.deadline(Duration.ofMillis(QUESTION_MILLIS)),
-        ticker.orTimeout(links.ask(peer, question), QUESTION_MILLIS, TimeUnit.MILLISECONDS),
+        ticker.deadline(Duration.ofMillis(millis)),
+        links.call(peer, request, ticker, millis).thenApply(Response::orFail),
         UnavailableException::new);
   }
 }

@@ -3,8 +3,8 @@ package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.fsm.LogDigests;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -12,7 +12,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -30,7 +29,7 @@ final class LogComparison {
   private final Supplier<OptionalLong> newest;
   private final LongFunction<OptionalLong> digests;
   private final Supplier<Set<String>> others;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+  private final Peers peers;
   private final Consumer<Throwable> failed;
 
   /**
@@ -44,7 +43,7 @@ final class LogComparison {
       Supplier<OptionalLong> newest,
       LongFunction<OptionalLong> digests,
       Supplier<Set<String>> others,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
+      Peers peers,
       Consumer<Throwable> failed) {
     this.newest = newest;
     this.digests = digests;
@@ -72,18 +71,19 @@ final class LogComparison {
     for (String peer : asked) {
       CompletableFuture<Void> unused =
           peers
-              .apply(peer, new PeerRequest.Digest(window))
+              .call(peer, new PeerRequest.Digest(window))
               .thenAccept(
-                  answer -> {
-                    // A member that has not applied this part, or is of version 0.1, refuses.
-                    if (answer instanceof PeerAnswer.Digest digest
-                        && digest.checksum() != own.getAsLong()
+                  response -> {
+                    // A member that has not applied this part refuses.
+                    if (response
+                            .answer()
+                            .filter(digest -> digest.checksum() != own.getAsLong())
+                            .isPresent()
                         && differing.add(peer)
                         && differing.size() == enough) {
                       failed.accept(different(differing));
                     }
-                  })
-              .exceptionally(e -> null); // it is asked again
+                  });
     }
   }
 

@@ -17,6 +17,7 @@ import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.time.Duration;
@@ -30,7 +31,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,7 @@ public final class Membership {
   private final PeerLinks links;
   private final Leadership leadership;
   private final IntSupplier level;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask;
+  private final Peers peers;
   private final Scheduler scheduler;
   private final MembersChange change;
   private final Joiner joiner;
@@ -62,7 +62,7 @@ public final class Membership {
 
   /**
    * @param level the feature level of the group
-   * @param ask asks any member, this one included
+   * @param peers asks any member, this one included
    */
   Membership(
       RaftGroup server,
@@ -71,7 +71,7 @@ public final class Membership {
       PeerLinks links,
       Leadership leadership,
       IntSupplier level,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> ask,
+      Peers peers,
       Scheduler scheduler,
       boolean keepsLearners) {
     this.keepsLearners = keepsLearners;
@@ -81,7 +81,7 @@ public final class Membership {
     this.links = links;
     this.leadership = leadership;
     this.level = level;
-    this.ask = ask;
+    this.peers = peers;
     this.scheduler = scheduler;
     this.change = new MembersChange(this::askLeader, this::askAt, scheduler);
     this.joiner = new Joiner(server, links, this::others, keepsLearners, scheduler);
@@ -121,7 +121,7 @@ public final class Membership {
   }
 
   private CompletableFuture<PeerAnswer> askCondition(String member) {
-    return ask.apply(member, new PeerRequest.AskCondition());
+    return peers.ask(member, new PeerRequest.AskCondition());
   }
 
   /** The index of the log entry that names the members; negative while only the settings do. */
@@ -323,7 +323,7 @@ public final class Membership {
   /* Up to the newest commit, without the grace of a replica that keeps up. */
   private CompletableFuture<Void> holdParts(Set<String> staying) {
     return mayHaveParts()
-        ? new BlobHolders(ask).check(new Voters(staying, Set.of()), server.commitIndex(), 0)
+        ? new BlobHolders(peers).check(new Voters(staying, Set.of()), server.commitIndex(), 0)
         : CompletableFuture.completedFuture(null);
   }
 

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.health.CaughtUp;
-import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.raft.Newcomer;
 import io.kvorum.raft.internal.raft.RaftGroup;
@@ -49,18 +48,12 @@ record Promotion(
       scheduler.later(PAUSE_NANOS, () -> ask(index, shortRound)); // the log comes first
       return;
     }
-    CompletableFuture<PeerAnswer> unused =
-        scheduler
-            .orTimeout(
-                link.ask(learner.address(), new PeerRequest.HoldsBlobs(index, 0)),
-                ANSWER_MILLIS,
-                TimeUnit.MILLISECONDS)
-            .whenComplete(
-                (answer, error) -> {
-                  if (!(answer instanceof PeerAnswer.Done)) {
-                    if (answer instanceof PeerAnswer.Refused refused) {
-                      roster.explain(learner.id(), refused.why());
-                    }
+    CompletableFuture<Void> unused =
+        link.call(learner.address(), new PeerRequest.HoldsBlobs(index, 0), scheduler, ANSWER_MILLIS)
+            .thenAccept(
+                response -> {
+                  if (!response.isAnswered()) {
+                    response.refusal().ifPresent(no -> roster.explain(learner.id(), no.why()));
                     scheduler.later(PAUSE_NANOS, () -> ask(index, shortRound));
                   } else if (shortRound.hasPassed()) {
                     begin();

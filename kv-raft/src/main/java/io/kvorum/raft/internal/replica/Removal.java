@@ -6,11 +6,11 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -35,7 +35,7 @@ final class Removal {
   private final String wayBack;
   private final BooleanSupplier remembers;
   private final Supplier<Set<String>> others;
-  private final BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers;
+  private final Peers peers;
   private final Consumer<Throwable> failed;
 
   /**
@@ -50,7 +50,7 @@ final class Removal {
       String wayBack,
       BooleanSupplier remembers,
       Supplier<Set<String>> others,
-      BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> peers,
+      Peers peers,
       Consumer<Throwable> failed) {
     this.server = server;
     this.wayBack = wayBack;
@@ -74,14 +74,13 @@ final class Removal {
     for (String peer : others.get()) {
       CompletableFuture<Void> unused =
           peers
-              .apply(peer, new PeerRequest.AskMembers())
+              .call(peer, new PeerRequest.AskMembers())
               .thenAccept(
-                  answer -> {
-                    if (answer instanceof PeerAnswer.Members told && isLeaderWithoutSelf(told)) {
+                  response -> {
+                    if (response.answer().filter(this::isLeaderWithoutSelf).isPresent()) {
                       failed.accept(removed(wayBack));
                     }
-                  })
-              .exceptionally(e -> null); // it is asked again
+                  });
     }
   }
 

@@ -233,11 +233,11 @@ public final class Replica {
             () -> FeatureLevel.of(state.store()),
             limit,
             this::othersAndLearners,
-            links::ask,
+            links,
             server::isReadyLeader,
             this::raiseLevel,
             scheduler);
-    this.partSource = new BlobSource(host.blobs(), true, membership::others, links::ask);
+    this.partSource = new BlobSource(host.blobs(), true, membership::others, links);
     this.parts = new GroupBlobs(host, state, readTimestamps, partSource, membership::others);
     this.largeReads =
         new LargeReads(state.store(), partSource, host.blobs().readers(), host.scheduler());
@@ -282,7 +282,7 @@ public final class Replica {
             host.directory().identity(),
             host.directory().incarnations(),
             seat.eligibility(),
-            links::ask,
+            links,
             new NewEntry(
                 submitter,
                 state.applied(),
@@ -300,7 +300,7 @@ public final class Replica {
             settings.profile().wayBack(),
             host.directory().identity()::remembers,
             membership::others,
-            links::ask,
+            links,
             state.events()::broken);
     this.lookup =
         new AddressLookup(
@@ -442,7 +442,7 @@ public final class Replica {
     eligibilityCheck.start();
     LogDigests digests = state.machine().digests();
     new LogComparison(
-            digests::newest, digests::of, membership::others, links::ask, state.events()::broken)
+            digests::newest, digests::of, membership::others, links, state.events()::broken)
         .begin(scheduler);
     if (host.settings().keepsLearners()) {
       new Standby(host.settings(), seat).begin(scheduler);

@@ -7,7 +7,6 @@ import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.NodeProto.TaskProto;
-import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.remote.CallEffect;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -90,7 +89,7 @@ final class LeaderTasks {
   private ResultProto ask(String leader, CallProto.Builder call) {
     return Waiting.until(
         scheduler.deadline(ANSWER),
-        CallEffect.READS.result(leader, links.ask(leader, new PeerRequest.Call(call.build()))),
+        CallEffect.READS.call(links, leader, call.build()),
         UnavailableException::new);
   }
 

@@ -10,6 +10,7 @@ import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -131,16 +132,14 @@ final class Attempt implements ProposalBatcher.Member {
     String peer = leader == null ? route.self() : leader;
     CompletableFuture<Void> unused =
         route
-            .ask(peer, new PeerRequest.Submit(command.command(), timeoutMillis))
-            .handle(
-                (answer, error) -> {
-                  answered(peer, answer, error);
-                  return null;
-                });
+            .call(peer, new PeerRequest.Submit(command.command(), timeoutMillis))
+            .thenAccept(response -> answered(peer, response));
   }
 
-  private void answered(String peer, @Nullable PeerAnswer answer, @Nullable Throwable error) {
-    if (answer instanceof PeerAnswer.Applied applied) {
+  private void answered(String peer, Response<PeerAnswer.Applied> response) {
+    PeerAnswer.Applied applied = response.answer().orElse(null);
+    PeerAnswer.Refused refused = response.refusal().orElse(null);
+    if (applied != null) {
       Reply reply;
       try {
         reply = Replies.decode(applied.reply());
@@ -149,15 +148,15 @@ final class Attempt implements ProposalBatcher.Member {
         return;
       }
       applied(reply);
-    } else if (answer instanceof PeerAnswer.Refused refused) {
+    } else if (refused != null) {
       refused(peer + ": " + refused.why(), refused);
-    } else if (unwrap(error) instanceof NeverSentException never) {
+    } else if (response.cause() instanceof NeverSentException never) {
       owner.refused(this, null, String.valueOf(never.getMessage()));
     } else {
       owner.lost(
           this,
           "the connection to the leader " + peer + " broke; the write may commit",
-          unwrap(error));
+          response.cause());
     }
   }
 

@@ -8,13 +8,14 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.raft.Absence;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.Peers;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** The ways into the log, as a replica has them. Any thread; no method blocks or throws. */
-public interface LeaderRoute {
+public interface LeaderRoute extends Peers {
 
   /** This replica. */
   String self();
@@ -27,9 +28,6 @@ public interface LeaderRoute {
 
   /** See {@link RaftGroup#propose}. */
   CompletableFuture<Reply> propose(ProposalGate command);
-
-  /** See {@link PeerLinks#ask}. */
-  CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request);
 
   /** The voters that this replica could not reach. */
   Absence absence();

@@ -17,7 +17,6 @@ import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.HostNames;
 import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.Dialling;
@@ -30,7 +29,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -186,21 +184,20 @@ public final class RunningGroup implements AutoCloseable {
     }
 
     /* A failure becomes a refusal whose words tell the operator what to do. */
-    private CompletableFuture<PeerAnswer> askMembers(String node) {
-      return ticker
-          .orTimeout(
-              links.ask(node, new PeerRequest.AskMembers()),
-              timeout.toMillis(),
-              TimeUnit.MILLISECONDS)
-          .handle(
-              (answer, error) -> {
-                if (error != null) {
-                  return unavailable(CompletionCause.reason(error) + TlsHint.of(network, error));
+    private CompletableFuture<PeerAnswer> askMembers(String node, PeerRequest request) {
+      return links
+          .call(node, new PeerRequest.AskMembers(), ticker, timeout.toMillis())
+          .thenApply(
+              response -> {
+                if (response.failure().isPresent()) {
+                  return unavailable(response.why() + TlsHint.of(network, response.cause()));
+                } else if (response.isInvalid()) {
+                  return unavailable("it runs version 0.1, which does not tell its members");
                 }
-                return answer instanceof PeerAnswer.Refused refused
-                        && refused.refusal() == Refusal.INVALID
-                    ? unavailable("it runs version 0.1, which does not tell its members")
-                    : answer;
+                return response
+                    .answer()
+                    .map(PeerAnswer.class::cast)
+                    .orElseGet(() -> unavailable(response.why()));
               });
     }
 

@@ -8,7 +8,6 @@ import io.kvorum.raft.internal.protocol.NodeProto.DrainProto;
 import io.kvorum.raft.internal.protocol.NodeProto.GroupStepProto;
 import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
-import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.remote.CallEffect;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -135,9 +134,6 @@ public final class RunningRoutes {
     Deadline deadline = ticker.deadline(timeout.plus(GRACE));
     return nodes.withOne(
         (address, links) ->
-            Waiting.until(
-                deadline,
-                effect.result(address, links.ask(address, new PeerRequest.Call(call.build()))),
-                effect::lost));
+            Waiting.until(deadline, effect.call(links, address, call.build()), effect::lost));
   }
 }

@@ -41,7 +41,7 @@ class ProbesTest {
     new Probes(
             round,
             preferred,
-            peer -> {
+            (peer, probe) -> {
               order.add(peer);
               return asked.computeIfAbsent(peer, p -> new CompletableFuture<>());
             },
@@ -63,7 +63,8 @@ class ProbesTest {
           new Probes(
               own,
               Set.of("a", preferred),
-              peer -> asked.computeIfAbsent(peer, p -> CompletableFuture.completedFuture(TERM)),
+              (peer, probe) ->
+                  asked.computeIfAbsent(peer, p -> CompletableFuture.completedFuture(TERM)),
               scheduler,
               LONG_NANOS);
       probes.begin(new OpenCalls<>(scheduler));

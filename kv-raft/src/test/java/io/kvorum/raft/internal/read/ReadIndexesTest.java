@@ -3,13 +3,10 @@ package io.kvorum.raft.internal.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.raft.Voters;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** When the question of a follower spares a round. The leader is a, in term 7. */
@@ -34,20 +31,6 @@ class ReadIndexesTest {
     assertThat(confirms("d", term, new Voters(THREE, Set.of()))).isFalse();
     assertThat(confirms("b", term, new Voters(FOUR, Set.of()))).isFalse();
     assertThat(confirms("b", term, new Voters(THREE, FOUR))).isFalse();
-  }
-
-  @Test
-  void aLeaderOfTheFirstReleaseIsAskedAsItUnderstands() {
-    PeerRequest understood = new PeerRequest.ReadIndex("b", 100, true);
-    CompletableFuture<PeerAnswer> answer =
-        ReadIndexes.ask(
-            request ->
-                CompletableFuture.completedFuture(
-                    request.equals(understood)
-                        ? new PeerAnswer.Index(5)
-                        : new PeerAnswer.Refused(Refusal.INVALID, "unknown kind")),
-            new PeerRequest.ReadIndex("b", 100, true, OptionalLong.of(7)));
-    assertThat(answer).isCompletedWithValue(new PeerAnswer.Index(5));
   }
 
   private static boolean confirms(String asker, OptionalLong term, Voters voters) {

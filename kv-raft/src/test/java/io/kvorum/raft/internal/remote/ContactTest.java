@@ -32,7 +32,7 @@ class ContactTest {
   private final LeaderCache cache =
       new LeaderCache(
           new UUID(0, 0),
-          node ->
+          (node, request) ->
               CompletableFuture.completedFuture(
                   new PeerAnswer.Members(new UUID(0, 0), "n1", 3, new TreeMap<>(Map.of("n1", N1)))),
           () -> Set.of(PORT),

@@ -35,7 +35,7 @@ final class LeaderCacheTest {
   private LeaderCache cache() {
     return new LeaderCache(
         GROUP,
-        node -> {
+        (node, request) -> {
           asked.add(node);
           return says.getOrDefault(node, new CompletableFuture<>());
         },

@@ -5,6 +5,7 @@ import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
@@ -29,18 +30,13 @@ final class ThreeMembers {
    */
   static Failover that(
       BiFunction<String, CallProto, CompletableFuture<PeerAnswer>> answers, Scheduler scheduler) {
-    BiFunction<String, PeerRequest, CompletableFuture<PeerAnswer>> links =
+    Peers links =
         (member, request) ->
             request instanceof PeerRequest.Call call
                 ? answers.apply(member, call.call())
                 : CompletableFuture.completedFuture(asSeenBy(member));
     return new Failover(
-        new LeaderCache(
-            new UUID(0, 0),
-            node -> links.apply(node, new PeerRequest.AskMembers()),
-            () -> Set.copyOf(NAMES),
-            null,
-            scheduler),
+        new LeaderCache(new UUID(0, 0), links, () -> Set.copyOf(NAMES), null, scheduler),
         links,
         scheduler,
         new Serving("n4", new Activity(Scheduler.SYSTEM)),

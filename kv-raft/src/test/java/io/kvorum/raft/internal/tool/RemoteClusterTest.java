@@ -24,7 +24,6 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.remote.CallEffect;
@@ -154,7 +153,10 @@ class RemoteClusterTest {
             (refusal, type) -> {
               CompletableFuture<PeerAnswer> answer =
                   CompletableFuture.completedFuture(new PeerAnswer.Refused(refusal, "why"));
-              assertThatThrownBy(CallEffect.CHANGES.result("there", answer)::join)
+              assertThatThrownBy(
+                      CallEffect.CHANGES.call(
+                              (peer, request) -> answer, "there", CallProto.getDefaultInstance())
+                          ::join)
                   .hasCauseInstanceOf(type);
             });
   }
@@ -165,7 +167,7 @@ class RemoteClusterTest {
 
   private static CompletableFuture<?> change(String address, PeerLinks links) {
     CallProto split = CallProto.newBuilder().setSplit(Protos.bytes(LARGE)).build();
-    return CallEffect.CHANGES.result(address, links.ask(address, new PeerRequest.Call(split)));
+    return CallEffect.CHANGES.call(links, address, split);
   }
 
   private static String addressOf(KvNode node) {
