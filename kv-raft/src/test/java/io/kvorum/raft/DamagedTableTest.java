@@ -84,7 +84,7 @@ final class DamagedTableTest {
       random.nextBytes(value);
       node.kv().put(new byte[] {1, (byte) i}, value);
     }
-    RocksMvccStore store = node.groups().first().state().store();
+    RocksMvccStore store = (RocksMvccStore) node.groups().first().state().store();
     store.rewriteFiles(true); // so that no compaction meets the damage
     return Collections.max(
         StoreFiles.of(store).tables(), Comparator.comparing(file -> file.toFile().length()));
