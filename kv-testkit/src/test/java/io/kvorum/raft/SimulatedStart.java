@@ -2,6 +2,7 @@
 package io.kvorum.raft;
 
 import io.kvorum.raft.internal.node.Environment;
+import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.nio.file.Path;
@@ -18,6 +19,11 @@ public final class SimulatedStart {
 
   public static KvorumClient.Builder client(Scheduler scheduler, Network network) {
     return KvorumClient.builder().simulated(scheduler, network);
+  }
+
+  /** The Raft of the first group. */
+  public static RaftGroup raft(KvNode node) {
+    return node.groups().first().server();
   }
 
   public static Recovery recovery(Path dataDir, Scheduler scheduler, Environment environment) {

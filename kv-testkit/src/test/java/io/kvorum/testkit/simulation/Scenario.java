@@ -41,6 +41,7 @@ final class Scenario {
   }
 
   static void run(Kernel kernel) {
+    RarePaths.list(kernel);
     new Scenario(kernel).run();
   }
 

@@ -223,12 +223,16 @@ final class RangeMigration {
       try {
         return step(from, Step.GIVE, 0);
       } catch (KeyLockedException e) {
-        if (patience.hasPassed()) {
-          throw e;
-        }
-        from.scheduler().pause(LOCKED_NANOS, "while a transaction locked a key of the range");
+        awaitUnlock(e, patience);
       }
     }
+  }
+
+  private void awaitUnlock(KeyLockedException locked, Deadline patience) {
+    if (patience.hasPassed()) {
+      throw locked;
+    }
+    from.scheduler().pause(LOCKED_NANOS, "while a transaction locked a key of the range");
   }
 
   // ---- data ----------------------------------------------------------------------------------

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation;
+
+import io.kvorum.testkit.simulation.kernel.Kernel;
+import java.util.Map;
+
+/**
+ * The rare paths of the product and of Raft. A long run fails unless some seed reaches each one.
+ */
+final class RarePaths {
+
+  private RarePaths() {}
+
+  static void list(Kernel kernel) {
+    Map.of(
+            "a caller gives up between the two phases", "TwoPhaseCommit.finishInDoubt",
+            "a coordinator is lost after its decision", "TransactionRecovery.tellParticipants",
+            "a participant asks for a lost decision", "LockResolver.end",
+            "a move meets a locked key", "RangeMigration.awaitUnlock",
+            "a move is broken off", "RangeMigration.reopen",
+            "a move is recalled", "RangeMigration.recall",
+            "a read over groups pauses their writes", "Snapshots$Round.paused",
+            "a timestamp is closed", "ClosedTimestamps.close",
+            "a directory turns out to be an older copy", "EligibilityCheck.startAnew",
+            "a replica catches up before it votes", "EligibilityCheck.beginToLearn")
+        .forEach((what, method) -> kernel.countCalls("rare: " + what, method));
+    kernel.expect("rare: a log is truncated");
+    kernel.expect("rare: a checkpoint is installed");
+  }
+}
