@@ -176,8 +176,12 @@ abstract class RaftGroupContract {
     await(
         "the leader misses it",
         () -> leader.silentSince(leader.electionMinMillis()).contains(away.self()));
-    assertThat(failure(leader.transferLeadership(away.self(), 200)))
-        .isInstanceOf(UnavailableException.class);
+    for (int i = 0;
+        i < 20;
+        i++) { // Ratis fails some of them at once, and the others at the timeout
+      assertThat(failure(leader.transferLeadership(away.self(), 20)))
+          .isInstanceOf(UnavailableException.class);
+    }
 
     KvNode node = Objects.requireNonNull(nodes.get(leader.self()));
     await(

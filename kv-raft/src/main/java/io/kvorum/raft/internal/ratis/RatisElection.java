@@ -7,6 +7,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -36,6 +37,8 @@ final class RatisElection {
   private final AtomicReference<?> follower;
   private final AtomicReference<?> leader;
   private final AtomicReference<?> candidate;
+  private final AtomicReference<?> transfer;
+  private final Field replyOfTransfer;
   private final Field lockOfCandidate;
   private final Field appends;
   private final Field heard;
@@ -63,6 +66,15 @@ final class RatisElection {
       follower = (AtomicReference<?>) RatisInternals.valueOf(role, "followerState");
       leader = (AtomicReference<?>) RatisInternals.valueOf(role, "leaderState");
       candidate = (AtomicReference<?>) RatisInternals.valueOf(role, "leaderElection");
+      transfer =
+          (AtomicReference<?>)
+              RatisInternals.valueOf(
+                  RatisInternals.valueOf(server, "transferLeadership"), "pending");
+      replyOfTransfer =
+          RatisInternals.field(
+              Class.forName(
+                  PACKAGE + "TransferLeadership$PendingRequest", false, type.getClassLoader()),
+              "replyFuture");
       lockOfCandidate =
           RatisInternals.field(
               Class.forName(PACKAGE + "LeaderElection", false, type.getClassLoader()), "server");
@@ -121,6 +133,19 @@ final class RatisElection {
 
   private AtomicInteger appendsOf(Object timer) {
     return (AtomicInteger) read(appends, timer);
+  }
+
+  /**
+   * Forgets a transfer of leadership that has failed at once. Ratis keeps such a transfer, and
+   * refuses all writes until the leader changes. Any thread.
+   */
+  void forgetFailedTransfer() {
+    var unused =
+        transfer.updateAndGet(
+            pending ->
+                pending != null && ((Future<?>) read(replyOfTransfer, pending)).isDone()
+                    ? null
+                    : pending);
   }
 
   // ---- role, term and vote -------------------------------------------------------------------

@@ -431,6 +431,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
             (reply, error) -> {
               Throwable cause = failure(reply, error);
               if (cause != null) {
+                election.forgetFailedTransfer();
                 throw new UnavailableException(String.valueOf(cause), cause);
               }
               return null;
