@@ -47,6 +47,18 @@ final class NodeRulesTest {
   }
 
   @Test
+  void aNodeAndItsReplicasKnowNothingOfShardingPlacementOrBackups() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(INTERNAL + "hosting", INTERNAL + "replica")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            INTERNAL + "shard", INTERNAL + "placement", INTERNAL + "backup", INTERNAL + "groups")
+        .check(RAFT);
+  }
+
+  @Test
   void theCommandReachesNodesOnlyThroughTheClient() {
     noClasses()
         .should()

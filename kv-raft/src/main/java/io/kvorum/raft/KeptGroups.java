@@ -5,7 +5,6 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Moment;
-import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.shard.Sharding;
 import java.time.Duration;
@@ -20,8 +19,8 @@ import java.util.function.Function;
 /** The groups of the store over several groups, as one backup on this node sees them. */
 final class KeptGroups implements GroupsArchiver.Groups {
 
-  private final Replica first;
-  private final Function<String, Optional<Replica>> replicas;
+  private final Archivable first;
+  private final Function<String, Optional<Archivable>> replicas;
   private final Set<String> hosted;
   private final Sharding sharding;
   private final Duration timeout;
@@ -34,8 +33,8 @@ final class KeptGroups implements GroupsArchiver.Groups {
    * @param timeout of calls
    */
   KeptGroups(
-      Replica first,
-      Function<String, Optional<Replica>> replicas,
+      Archivable first,
+      Function<String, Optional<Archivable>> replicas,
       Set<String> hosted,
       Sharding sharding,
       Duration timeout) {
@@ -48,19 +47,16 @@ final class KeptGroups implements GroupsArchiver.Groups {
 
   @Override
   public Archivable first() {
-    return first.backups();
+    return first;
   }
 
   @Override
   public Map<String, Archivable> sources() {
     Map<String, Archivable> sources = new HashMap<>();
     for (String name : routed()) {
-      Optional<Replica> own = replicas.apply(name);
+      Optional<Archivable> own = replicas.apply(name);
       sources.put(
-          name,
-          own.isPresent()
-              ? own.get().backups()
-              : remote.computeIfAbsent(name, sharding::remoteLog));
+          name, own.isPresent() ? own.get() : remote.computeIfAbsent(name, sharding::remoteLog));
     }
     return sources;
   }

@@ -10,6 +10,8 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.groups.ReplicaAdmin;
 import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.replica.Replica;
@@ -42,11 +44,6 @@ public final class KvGroup {
     this.hosted = hosted;
   }
 
-  /** The operations of a replica. {@link KvNode} has those of its first group done here, too. */
-  static KvGroup of(String name, Replica replica) {
-    return new KvGroup(HostedReplica.of(name, replica));
-  }
-
   /** The name of the group. */
   public String name() {
     return hosted.name();
@@ -57,7 +54,7 @@ public final class KvGroup {
    * {@link KvNode#kv()}.
    */
   public ReplicatedKv kv() {
-    return replica().kv();
+    return ReplicaAdmin.of(hosted).kv();
   }
 
   /** The id of the leader that this replica knows; empty while it knows none. */
@@ -102,7 +99,7 @@ public final class KvGroup {
    */
   public Backup backup(Path folder) {
     ArgumentChecks.notNull(folder, "folder");
-    return serving().backups().take(folder);
+    return backups().take(folder);
   }
 
   /**
@@ -110,12 +107,12 @@ public final class KvGroup {
    * the first group.
    */
   public ContinuousBackup keepBackups(Path folder, Duration every) {
-    return serving().backups().keep(folder, every);
+    return backups().keep(folder, every);
   }
 
   /** As {@link KvNode#backupAge}, for this group. */
   public Optional<Duration> backupAge() {
-    return replica().backups().age();
+    return ReplicaAdmin.of(hosted).backups().age();
   }
 
   /** As {@link KvNode#lostLeases}, for this group. */
@@ -240,8 +237,7 @@ public final class KvGroup {
   /** As {@link KvNode#backup(OutputStream)}, for this group. */
   public void backup(OutputStream out) {
     ArgumentChecks.notNull(out, "out");
-    Replica group = serving();
-    group.backups().write(out);
+    backups().write(out);
   }
 
   /** As {@link KvNode#durablePosition}, for this group. */
@@ -261,6 +257,11 @@ public final class KvGroup {
 
   HostedReplica hosted() {
     return hosted;
+  }
+
+  private Backups backups() {
+    Replica unused = serving();
+    return ReplicaAdmin.of(hosted).backups();
   }
 
   private Replica serving() {

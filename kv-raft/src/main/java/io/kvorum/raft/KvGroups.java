@@ -25,6 +25,7 @@ import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.groups.ReplicaAdmin;
 import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.hosting.Replicas;
 import io.kvorum.raft.internal.node.GroupFolder;
@@ -32,8 +33,6 @@ import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.RestoredDirectory;
-import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
-import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.remote.ClientContext;
 import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.replica.Replica;
@@ -46,7 +45,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -92,21 +90,21 @@ public final class KvGroups {
   private final Placement placement;
   private final PlacementLoop loop;
   private final KvCluster cluster;
+  private final ReplicaAdmin firstAdmin;
   private final Object restoring = new Object(); // taken before a change of the replicas
   private final Map<String, KvGroup> handles = new ConcurrentHashMap<>();
   private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
 
-  KvGroups(Host host, Replica first) {
+  KvGroups(Host host, Replicas replicas) {
     this.host = host;
-    this.first = first;
-    this.replicas =
-        new Replicas(host, first, (name, scope) -> sharding().timestampsOf(name, scope));
+    this.first = replicas.first();
+    this.replicas = replicas;
     this.sharding =
         new Sharding(
             first,
             host.directory().root(),
             this::openSmall,
-            name -> answering(name).map(own -> own.router().group()),
+            name -> answering(name).map(own -> own.replica().router().group()),
             this::elsewhere,
             name -> host.settings().groupId(name).getMostSignificantBits(),
             host.scheduler(),
@@ -124,8 +122,7 @@ public final class KvGroups {
     this.loop = new PlacementLoop(host, first, this, placement, sharding);
     this.cluster = new KvCluster(host, first, placement, sharding, loop);
     sharding.register(this::followCatalog);
-    first.health().include(placement);
-    first.membership().beforeRemoval(placement::release);
+    this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSpread);
   }
 
   /** This node's replica of its first group. */
@@ -133,9 +130,12 @@ public final class KvGroups {
     return first;
   }
 
-  /** Starts those that the directory holds; one that fails says so itself. */
-  void start() {
-    replicas.restart();
+  ReplicaAdmin firstAdmin() {
+    return firstAdmin;
+  }
+
+  Placement placement() {
+    return placement;
   }
 
   Replicas replicas() {
@@ -143,8 +143,7 @@ public final class KvGroups {
   }
 
   /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
-  void watchOver() {
-    first.watchOver(this::failures, this::leaders);
+  void start() {
     sharding.start();
     placement.start();
     loop.start();
@@ -156,29 +155,6 @@ public final class KvGroups {
 
   KvCluster cluster() {
     return cluster;
-  }
-
-  private Map<String, Throwable> failures() {
-    boolean isPlaced = host.settings().replicas() > 0; // then a removal is no failure
-    Map<String, Throwable> failures = new HashMap<>();
-    for (HostedReplica hosted : replicas.further().values()) {
-      hosted
-          .failure()
-          .filter(why -> !(isPlaced && hosted.isRemoved()))
-          .ifPresent(why -> failures.put(hosted.name(), why));
-    }
-    return failures;
-  }
-
-  private Map<String, String> leaders() {
-    Map<String, String> leaders = new HashMap<>();
-    for (String name : replicas.further().keySet()) {
-      replicas
-          .running(name)
-          .flatMap(Replica::leader)
-          .ifPresent(leader -> leaders.put(name, leader));
-    }
-    return leaders;
   }
 
   /* One handle for each start of a replica. */
@@ -300,12 +276,11 @@ public final class KvGroups {
   }
 
   /* Empty also while the replica comes or goes. */
-  private Optional<Replica> answering(String name) {
+  private Optional<HostedReplica> answering(String name) {
     return replicas
         .find(name)
         .filter(hosted -> !placement.isMoving(hosted))
-        .flatMap(HostedReplica::running)
-        .filter(own -> !own.getsData());
+        .filter(hosted -> hosted.running().filter(own -> !own.getsData()).isPresent());
   }
 
   private RemoteGroup elsewhere(String name) {
@@ -723,29 +698,18 @@ public final class KvGroups {
   /** The groups as a new backup sees them. */
   KeptGroups kept() {
     return new KeptGroups(
-        first,
-        this::answering,
+        firstAdmin.backups(),
+        name -> answering(name).map(own -> ReplicaAdmin.of(own).backups()),
         replicas.further().keySet(),
         sharding,
         host.settings().requestTimeout());
   }
 
-  /** Finds timestamps for clients: of all groups, or of the first one as one of them. */
-  TimestampSource timestampsOfFirst(ReadProto.Scope scope) {
-    return scope == ReadProto.Scope.ALL_SHARDS
-        ? sharding.timestampsOfAll()
-        : sharding.timestampsOf(FIRST, scope);
-  }
-
-  /** Ends all of them at once, and takes no more. */
+  /** Ends the background work. */
   void close() {
     keptBackups.forEach(GroupsBackup::close);
     sharding.close();
-    replicas.runExclusively(
-        () -> {
-          loop.close();
-          replicas.close();
-        });
+    replicas.runExclusively(loop::close);
   }
 
   static void checkName(String name) {

@@ -13,38 +13,21 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
-import io.kvorum.raft.internal.node.GroupCalls;
-import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.node.LoneStart;
+import io.kvorum.raft.internal.hosting.NodeLifecycle;
 import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.Opened;
-import io.kvorum.raft.internal.node.RaftPort;
-import io.kvorum.raft.internal.raft.GroupLevel;
-import io.kvorum.raft.internal.replica.LocalStoreView;
-import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.replica.SplitBrain;
-import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
-import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
 import io.kvorum.store.ArgumentChecks;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One replica of a replicated store, embedded in this process.
@@ -75,62 +58,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class KvNode implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
-  private static final long CALLBACK_SECONDS = 10;
-  private static final long CLOSE_SECONDS = 120;
+  private final NodeLifecycle<NodeServices> lifecycle;
 
-  private final Object lifecycle = new Object(); // held while the parts are closed or replaced
-  private final AtomicBoolean isClosing = new AtomicBoolean();
-  private boolean isOpen; // guarded by lifecycle
-
-  // Replaced at most once, when a lone founder joins the group that calls it.
-  private volatile Host host;
-  private volatile Replica group;
-  private volatile KvGroup first;
-  private volatile KvGroups groups;
-  private final LocalStoreView localView;
-  private final Scheduler scheduler;
-  private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
-
-  /** Starts the node; {@code opened} gets all that it opens, and is closed with its first group. */
-  KvNode(Host host, Opened opened) throws IOException {
-    this.scheduler = host.scheduler();
-    this.localView = new LocalStoreView(host.privateStore(), host.reserve());
-    open(host, opened);
-  }
-
-  private void open(Host host, Opened opened) throws IOException {
-    this.host = host;
-    this.group =
-        Replica.open(
-            host,
-            (itself, state, parts) -> RaftPort.open(itself, state, parts).first(),
-            scope -> groups().timestampsOfFirst(scope),
-            new GroupLevel.Limit.Hold(host.settings().allowedLevel()),
-            opened);
-    AutoCloseable unused = opened.add(this::finishCallbacks);
-    this.first = KvGroup.of(host.settings().cluster(), group);
-    this.groups = new KvGroups(host, group);
-    RouteCalls.register(group.dispatcher(), groups, host.threads().users(), scheduler);
-    LOG.info(
-        "{}: started at {}, with its data in {}",
-        id(),
-        host.settings().self().address(),
-        host.directory().root());
-    group.start();
-    groups.start();
-    groups.watchOver();
-    host.keeper().start();
-    isOpen = true;
-    // Last, because a call may close all of this again.
-    new SplitBrain(
-            group,
-            host.directory().identity(),
-            host.settings().bootstrap(),
-            () -> groups.all().isEmpty() && backupAge().isEmpty(),
-            call ->
-                host.scheduler().start("kvorum-" + id() + "-join", () -> joinCaller(call, opened)))
-        .watch(group.seat().port().calls());
+  KvNode(NodeSettings settings) {
+    this.lifecycle = NodeLifecycle.start(settings, NodeServices::new);
   }
 
   /**
@@ -151,7 +82,7 @@ public final class KvNode implements AutoCloseable {
 
   /** This replica's name within its group. */
   public String id() {
-    return host.id();
+    return lifecycle.node().host().id();
   }
 
   /**
@@ -160,7 +91,7 @@ public final class KvNode implements AutoCloseable {
    * groups.
    */
   public ReplicatedKv kv() {
-    return first.kv();
+    return lifecycle.node().kv();
   }
 
   /**
@@ -168,12 +99,12 @@ public final class KvNode implements AutoCloseable {
    * each has an order and a leader of its own. Most services need only {@link #kv()}.
    */
   public KvGroups groups() {
-    return groups;
+    return lifecycle.node().extension().groups();
   }
 
   /** The state of all nodes and groups, and the controls of their placement. */
   public KvCluster cluster() {
-    return groups.cluster();
+    return groups().cluster();
   }
 
   /**
@@ -184,7 +115,7 @@ public final class KvNode implements AutoCloseable {
    * replicated store is {@link #kv()}.
    */
   public MvccStore localStore() {
-    return localView;
+    return lifecycle.localStore();
   }
 
   /**
@@ -193,12 +124,12 @@ public final class KvNode implements AutoCloseable {
    * Closing the view does nothing. The usual way to read and write is {@link #kv()}.
    */
   public MvccStore store() {
-    return first.store();
+    return first().store();
   }
 
   /** The id of the leader that this replica knows; empty while it knows none. */
   public Optional<String> leader() {
-    return first.leader();
+    return first().leader();
   }
 
   /**
@@ -209,12 +140,12 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException if there is no leader before the timeout; the message says why
    */
   public String awaitLeader(Duration timeout) {
-    return first.awaitLeader(timeout);
+    return first().awaitLeader(timeout);
   }
 
   /** Whether this replica was elected and is ready to take writes, as far as it knows. */
   public boolean isLeader() {
-    return first.isLeader();
+    return first().isLeader();
   }
 
   /**
@@ -226,7 +157,7 @@ public final class KvNode implements AutoCloseable {
    *     why
    */
   public void transferLeadership(String peerId, Duration timeout) {
-    first.transferLeadership(peerId, timeout);
+    first().transferLeadership(peerId, timeout);
   }
 
   /**
@@ -236,7 +167,7 @@ public final class KvNode implements AutoCloseable {
    * trouble.
    */
   public SortedMap<String, GroupMember> members() {
-    return first.members();
+    return first().members();
   }
 
   /**
@@ -251,7 +182,7 @@ public final class KvNode implements AutoCloseable {
    *     replica may still become a member, and the call can be repeated
    */
   public void addMember(String id, String address, Duration timeout) {
-    first.addMember(id, address, timeout);
+    first().addMember(id, address, timeout);
   }
 
   /**
@@ -265,7 +196,7 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException as the two calls do; the call can be repeated
    */
   public void replaceMember(String old, String id, String address, Duration timeout) {
-    first.replaceMember(old, id, address, timeout);
+    first().replaceMember(old, id, address, timeout);
   }
 
   /**
@@ -281,7 +212,7 @@ public final class KvNode implements AutoCloseable {
    *     example that no majority would be left that can be reached
    */
   public void removeMember(String id, Duration timeout) {
-    first.removeMember(id, timeout);
+    first().removeMember(id, timeout);
   }
 
   /**
@@ -291,12 +222,12 @@ public final class KvNode implements AutoCloseable {
    * release of a lower level. Further groups follow the first one, and never rise above it.
    */
   public int featureLevel() {
-    return first.featureLevel();
+    return first().featureLevel();
   }
 
   /** The last log entry that can be read in {@link #store()}. */
   public LogPosition appliedPosition() {
-    return first.appliedPosition();
+    return first().appliedPosition();
   }
 
   /**
@@ -306,7 +237,7 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException if the entry is not applied before the timeout
    */
   public LogPosition awaitApplied(long index, Duration timeout) {
-    return first.awaitApplied(index, timeout);
+    return first().awaitApplied(index, timeout);
   }
 
   /**
@@ -315,7 +246,7 @@ public final class KvNode implements AutoCloseable {
    * long as reading everything does; writes go on meanwhile.
    */
   public ReplicaHash hash() {
-    return first.hash();
+    return first().hash();
   }
 
   /**
@@ -326,7 +257,7 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException if there is none before the timeout
    */
   public LogPosition checkpoint(Duration timeout) {
-    return first.checkpoint(timeout);
+    return first().checkpoint(timeout);
   }
 
   /**
@@ -344,7 +275,7 @@ public final class KvNode implements AutoCloseable {
    * @throws KvException if it cannot be written; no part of it stays
    */
   public Backup backup(Path folder) {
-    return first.backup(folder);
+    return first().backup(folder);
   }
 
   /**
@@ -354,7 +285,7 @@ public final class KvNode implements AutoCloseable {
    * @throws java.io.UncheckedIOException if the stream fails
    */
   public void backup(OutputStream out) {
-    first.backup(out);
+    first().backup(out);
   }
 
   /**
@@ -367,7 +298,7 @@ public final class KvNode implements AutoCloseable {
    *     since the last one
    */
   public ContinuousBackup keepBackups(Path folder, Duration every) {
-    return first.keepBackups(folder, every);
+    return first().keepBackups(folder, every);
   }
 
   /**
@@ -377,7 +308,7 @@ public final class KvNode implements AutoCloseable {
    * this replica has neither taken nor kept any. Never blocks.
    */
   public Optional<Duration> backupAge() {
-    return first.backupAge();
+    return first().backupAge();
   }
 
   /**
@@ -392,7 +323,7 @@ public final class KvNode implements AutoCloseable {
    * </ul>
    */
   public SortedMap<String, Long> lostLeases() {
-    return first.lostLeases();
+    return first().lostLeases();
   }
 
   /**
@@ -402,7 +333,7 @@ public final class KvNode implements AutoCloseable {
    * appended.
    */
   public boolean isDiskLow() {
-    return host.reserve().isLow();
+    return lifecycle.node().host().reserve().isLow();
   }
 
   /**
@@ -410,12 +341,12 @@ public final class KvNode implements AutoCloseable {
    * restart replays the entries between it and {@link #appliedPosition} from the log.
    */
   public LogPosition durablePosition() {
-    return first.durablePosition();
+    return first().durablePosition();
   }
 
   /** Tells which part of the log this replica keeps, and which part a restart would replay. */
   public LogBacklog logBacklog() {
-    return first.logBacklog();
+    return first().logBacklog();
   }
 
   /**
@@ -423,7 +354,7 @@ public final class KvNode implements AutoCloseable {
    * another start can help. For the liveness probe of your service.
    */
   public HealthAnswer live() {
-    return first.live();
+    return first().live();
   }
 
   /**
@@ -434,7 +365,7 @@ public final class KvNode implements AutoCloseable {
    * between the exchanges of two disks or hosts. The answer comes from memory, without a request.
    */
   public HealthAnswer ready() {
-    return first.ready();
+    return first().ready();
   }
 
   /**
@@ -443,22 +374,22 @@ public final class KvNode implements AutoCloseable {
    * @throws UnavailableException if the replica is closed
    */
   public NodeStatistics statistics() {
-    return first.statistics();
+    return first().statistics();
   }
 
   /** Passes the times of calls to an observer from now on. */
   public void addTimeObserver(TimeObserver observer) {
-    first.addTimeObserver(observer);
+    first().addTimeObserver(observer);
   }
 
   /** Removes an observer. Does nothing if it is not there. */
   public void removeTimeObserver(TimeObserver observer) {
-    first.removeTimeObserver(observer);
+    first().removeTimeObserver(observer);
   }
 
   /** The reason why this replica has stopped; empty while it runs. */
   public Optional<Throwable> failure() {
-    return first.failure();
+    return first().failure();
   }
 
   /**
@@ -472,97 +403,12 @@ public final class KvNode implements AutoCloseable {
    */
   @Override
   public void close() {
-    boolean isFirst = !isClosing.getAndSet(true);
-    boolean unusedFirst = serving().close();
-    if (isFirst) {
-      scheduler.start("kvorum-" + id() + "-close", this::shutDown);
-    }
-    if (host.threads().isOwn() || group.isOwn()) {
-      return; // it is waited for itself
-    }
-    if (!Waiting.untilDone(closed, CLOSE_SECONDS, scheduler)) {
-      throw new KvException("replica " + id() + " has not closed within " + CLOSE_SECONDS + " s");
-    }
-    if (isFirst && closed.isCompletedExceptionally()) {
-      var unused = Waiting.until(scheduler.passed(), closed, KvException::new);
-    }
+    lifecycle.close();
   }
 
-  /* In a thread of its own, so that an interrupt of the caller's leaves nothing half closed. */
-  private void shutDown() {
-    try {
-      synchronized (lifecycle) {
-        closeParts();
-      }
-      LOG.info("{}: closed", id());
-      closed.complete(null);
-    } catch (Throwable e) {
-      // The stores may have to stay open. The threads of the node end all the same.
-      Opened threads = new Opened();
-      for (AutoCloseable each :
-          List.<AutoCloseable>of(
-              this::finishCallbacks, host.answerers()::shutdownNow, host.keeper())) {
-        AutoCloseable unused = threads.add(each);
-      }
-      threads.undo(e);
-      closed.completeExceptionally(e);
-    }
-  }
-
-  private void closeParts() {
-    if (isOpen) {
-      isOpen = false;
-      boolean unused = serving().close();
-      groups.close(); // first: their last moment needs the commits of the first group
-      group.close();
-    }
-  }
-
-  /* A lone founder gives up its empty history, and starts again as a member of the caller's group. */
-  private void joinCaller(GroupCalls.Call call, Opened opened) {
-    Replica alone = group;
-    NodeSettings settings = host.settings();
-    try {
-      synchronized (lifecycle) {
-        if (isClosing.get()) {
-          return;
-        }
-        // This look decides: the log has stopped by then, so no write can slip in behind it.
-        AtomicBoolean isEmpty = new AtomicBoolean();
-        AutoCloseable unused =
-            opened.add(() -> isEmpty.set(!SplitBrain.holdsWrites(alone.state().store())));
-        closeParts();
-        LoneStart.giveUp(settings, call, isEmpty.get() && groups.all().isEmpty());
-        NodeStart.start(settings, (again, parts) -> takeOver(alone, again, parts));
-      }
-    } catch (RuntimeException | Error e) {
-      LOG.error("{}: the group of {} was not joined", id(), call.caller(), e);
-      boolean unused = alone.state().serving().fail(e);
-      boolean unusedToo = serving().fail(e);
-      Optional.ofNullable(settings.listener()).ifPresent(listener -> listener.failed(e));
-    }
-  }
-
-  private KvNode takeOver(Replica alone, Host again, Opened opened) throws IOException {
-    open(again, opened);
-    localView.redirect(again.privateStore(), again.reserve());
-    alone.state().observation().times().addAllTo(group.state().observation().times());
-    alone.kv().redirect(group.kv());
-    return this;
-  }
-
-  /* What they read is still open; bounded, and the stores wait for a read that takes longer. */
-  private void finishCallbacks() throws InterruptedException {
-    if (!host.threads().end(CALLBACK_SECONDS)) {
-      LOG.warn(
-          "{}: callbacks of asynchronous calls still ran {} s after closing",
-          id(),
-          CALLBACK_SECONDS);
-    }
-  }
-
-  private Serving serving() {
-    return group.state().serving();
+  /** The first group does the operations that every group has. */
+  KvGroup first() {
+    return new KvGroup(lifecycle.node().first());
   }
 
   /**

@@ -412,7 +412,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
               + " another one, or clear the flag with Thread.interrupted()",
           null);
     }
-    return scheduler.call("kvorum-" + id + "-start", () -> NodeStart.start(settings, KvNode::new));
+    return scheduler.call("kvorum-" + id + "-start", () -> new KvNode(settings));
   }
 
   /** Checks what only the whole description tells. */

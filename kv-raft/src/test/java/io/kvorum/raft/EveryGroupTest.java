@@ -52,7 +52,7 @@ class EveryGroupTest {
 
   /* KvNode passes each of its operations to such an object. */
   private static KvGroup first(KvNode node) {
-    return KvGroup.of("first", node.groups().first());
+    return node.first();
   }
 
   private static KvGroup alone(Kind kind, ThreeNodes nodes) {

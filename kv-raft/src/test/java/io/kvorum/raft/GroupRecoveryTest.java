@@ -20,6 +20,7 @@ import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Moment;
+import io.kvorum.raft.internal.groups.ReplicaAdmin;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.store.DurableFiles;
@@ -189,7 +190,7 @@ class GroupRecoveryTest {
             assertThat(ofB.toFile().renameTo(folder.resolve("lost").toFile())).isTrue();
             await().atMost(PATIENCE).until(() -> Files.exists(ofB.resolve("END")));
             groups.sharded().put(IN_B, bytes("last"));
-            long last = groups.get("b").replica().backups().applied().timestamp();
+            long last = ReplicaAdmin.of(groups.get("b").hosted()).backups().applied().timestamp();
             await()
                 .atMost(PATIENCE)
                 .ignoreExceptions()

@@ -52,7 +52,7 @@ class NodeMemoryTest {
   @Test
   void aBudgetTooSmallForTheLimitsIsRefusedBeforeAnythingIsMade() {
     NodeSettings settings = settings(200 * MIB);
-    assertThatThrownBy(() -> NodeStart.start(settings, KvNode::new))
+    assertThatThrownBy(() -> new KvNode(settings))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContaining("memoryBudget is 209715200, at least ")
         .hasMessageContaining("maxInFlight 67108864 bytes")

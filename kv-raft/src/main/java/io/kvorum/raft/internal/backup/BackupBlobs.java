@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.backup;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.kvorum.api.Cancellation;
 import io.kvorum.api.CancelledException;
 import io.kvorum.api.StoreCorruptException;
@@ -11,6 +9,7 @@ import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.raft.internal.blob.KeyList;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.StoredRecords;
@@ -20,14 +19,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
@@ -40,8 +37,6 @@ public final class BackupBlobs {
 
   /** The ratio of pause to work in a copy. The copy pauses because writes go on meanwhile. */
   private static final int PAUSES = 4;
-
-  private static final int SHOWN_KEYS = 20;
 
   private static final Pattern PATH = Pattern.compile(DIRECTORY + "/([0-9a-f]{64})\\.([0-9]{1,9})");
 
@@ -155,18 +150,7 @@ public final class BackupBlobs {
 
   /** Names the keys whose large values a backup lacks, for a message. */
   public static String lacking(List<byte[]> keys) {
-    return "lacks large values whose bytes were on no replica, of the keys " + shown(keys);
-  }
-
-  /** The first of these keys, for a message. */
-  public static String shown(List<byte[]> keys) {
-    return keys.stream().limit(SHOWN_KEYS).map(BackupBlobs::shown).collect(Collectors.joining(", "))
-        + (keys.size() > SHOWN_KEYS ? " and " + (keys.size() - SHOWN_KEYS) + " more" : "");
-  }
-
-  private static String shown(byte[] key) {
-    String text = new String(key, ISO_8859_1);
-    return text.matches("[ -~]*") ? '"' + text + '"' : HexFormat.of().formatHex(key);
+    return "lacks large values whose bytes were on no replica, of the keys " + KeyList.shown(keys);
   }
 
   /** The directories with blobs of a backup, or of a folder of backups of one group or of all. */

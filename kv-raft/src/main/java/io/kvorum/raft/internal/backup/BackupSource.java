@@ -61,7 +61,7 @@ public final class BackupSource implements LogSource {
   private final Ticker ticker;
 
   private volatile boolean hasAwaitedHistory;
-  private volatile BooleanSupplier isSpread = () -> false;
+  private final BooleanSupplier isSpread;
 
   /**
    * @param applied the last entry that can be read in the store; committed, therefore
@@ -69,6 +69,7 @@ public final class BackupSource implements LogSource {
    * @param closing cancels running copies when the replica closes
    * @param parts where the bytes of large values are
    * @param readers of this node, whose blobs are not deleted
+   * @param isSpread whether a backup of this group alone would lack keys of its store
    */
   public BackupSource(
       KvStateMachine stateMachine,
@@ -79,7 +80,9 @@ public final class BackupSource implements LogSource {
       Cancellation closing,
       BlobSource parts,
       BlobReaders readers,
+      BooleanSupplier isSpread,
       Ticker ticker) {
+    this.isSpread = isSpread;
     this.stateMachine = stateMachine;
     this.log = log;
     this.store = store;
@@ -89,10 +92,6 @@ public final class BackupSource implements LogSource {
     this.parts = parts;
     this.readers = readers;
     this.ticker = ticker;
-  }
-
-  void refuseAloneWhen(BooleanSupplier spread) {
-    isSpread = spread;
   }
 
   /**

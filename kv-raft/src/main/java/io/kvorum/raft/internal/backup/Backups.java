@@ -19,7 +19,6 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -109,11 +108,6 @@ public final class Backups implements Archivable, AutoCloseable {
     open.add(kept);
     kept.start();
     return kept;
-  }
-
-  /** Refuses backups of the first group alone once that group has routes. */
-  public void refuseAloneWhen(BooleanSupplier isSpread) {
-    source.refuseAloneWhen(isSpread);
   }
 
   /** See {@link io.kvorum.raft.KvNode#backupAge}. */

@@ -777,12 +777,6 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
     return derived;
   }
 
-  /** Takes another router of the same store; before the client is handed out. */
-  public void routeBy(Router other) {
-    transactions = other.transactions();
-    router = other;
-  }
-
   /** Allows {@link #redirect}; before the client is handed out. */
   public void prepareRedirect() {
     Set<KvClient> all = Collections.newSetFromMap(new WeakHashMap<>());

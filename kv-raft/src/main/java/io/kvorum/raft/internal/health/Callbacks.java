@@ -31,8 +31,8 @@ public final class Callbacks implements AutoCloseable {
   private final Supplier<Optional<Throwable>> failure;
   private final Thread thread;
   private final Scheduler scheduler;
-  private volatile Supplier<? extends Map<String, Throwable>> groups = Map::of;
-  private volatile Supplier<? extends Map<String, String>> groupLeaders = Map::of;
+  private final Supplier<? extends Map<String, Throwable>> groups;
+  private final Supplier<? extends Map<String, String>> groupLeaders;
 
   // Guarded by this.
   private boolean woken;
@@ -47,6 +47,8 @@ public final class Callbacks implements AutoCloseable {
   /**
    * @param node its name in the log
    * @param failure why the replica has stopped, if it has
+   * @param groups returns the further groups that have failed, with the causes
+   * @param groupLeaders returns the known leader of each further group
    */
   public Callbacks(
       String node,
@@ -54,28 +56,17 @@ public final class Callbacks implements AutoCloseable {
       Supplier<Optional<String>> leader,
       DiskReserve reserve,
       Supplier<Optional<Throwable>> failure,
+      Supplier<? extends Map<String, Throwable>> groups,
+      Supplier<? extends Map<String, String>> groupLeaders,
       Scheduler scheduler) {
+    this.groups = groups;
+    this.groupLeaders = groupLeaders;
     this.listener = listener;
     this.leader = leader;
     this.reserve = reserve;
     this.failure = failure;
     this.scheduler = scheduler;
     this.thread = scheduler.thread("kvorum-" + node + "-listener", this::run);
-  }
-
-  /**
-   * Also watches the node's further groups; the supplier returns the failed groups, with the
-   * causes.
-   */
-  public void watchOver(Supplier<? extends Map<String, Throwable>> failures) {
-    groups = failures;
-  }
-
-  /**
-   * Also reports the leaders of further groups; the supplier returns each known leader, by group.
-   */
-  public void watchLeaders(Supplier<? extends Map<String, String>> leaders) {
-    groupLeaders = leaders;
   }
 
   /** Starts the thread; call once. */

@@ -10,6 +10,7 @@ import io.kvorum.raft.observe.HealthAnswer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Whether a replica may go on, and whether it can serve. Thread-safe. */
 public final class Health {
@@ -19,20 +20,24 @@ public final class Health {
   private final DiskReserve reserve;
   private final Fitness fitness;
   private final Serving serving;
-  private volatile Optional<FurtherGroups> further = Optional.empty();
+  private final Supplier<Optional<FurtherGroups>> further;
 
+  /**
+   * @param further returns the other groups of the node, if this replica reports for them
+   */
   public Health(
-      RaftGroup server, CaughtUp caughtUp, DiskReserve reserve, Fitness fitness, Serving serving) {
+      RaftGroup server,
+      CaughtUp caughtUp,
+      DiskReserve reserve,
+      Fitness fitness,
+      Serving serving,
+      Supplier<Optional<FurtherGroups>> further) {
+    this.further = further;
     this.server = server;
     this.caughtUp = caughtUp;
     this.reserve = reserve;
     this.fitness = fitness;
     this.serving = serving;
-  }
-
-  /** Makes this first group of a node answer for the further groups too, from now on. */
-  public void include(FurtherGroups groups) {
-    further = Optional.of(groups);
   }
 
   /** Whether this replica may go on as it is; if not, only another start can help. */
@@ -61,7 +66,7 @@ public final class Health {
   /** The status that this replica reports to the others. Never blocks. */
   public PeerAnswer.Condition condition() {
     Map<String, String> facts = new HashMap<>();
-    further.ifPresent(groups -> facts.putAll(groups.facts()));
+    further.get().ifPresent(groups -> facts.putAll(groups.facts()));
     groupsBehind().ifPresent(why -> facts.put(PeerAnswer.Condition.GROUPS_BEHIND, why));
     ended().or(caughtUp::behind).ifPresent(why -> facts.put(PeerAnswer.Condition.BEHIND, why));
     fitness.unfit().ifPresent(why -> facts.put(PeerAnswer.Condition.UNFIT, why));
@@ -75,7 +80,7 @@ public final class Health {
   }
 
   private Optional<String> groupsBehind() {
-    return further.flatMap(FurtherGroups::behind);
+    return further.get().flatMap(FurtherGroups::behind);
   }
 
   private String lowSpace() {

@@ -18,21 +18,26 @@ public final class HostedReplica {
 
   private final String name;
   private final @Nullable Replica started;
+  private final Replica.Attachment attached;
   private final @Nullable Throwable startFailure;
 
-  private HostedReplica(String name, @Nullable Replica started, @Nullable Throwable startFailure) {
+  private HostedReplica(
+      String name,
+      @Nullable Replica started,
+      Replica.Attachment attached,
+      @Nullable Throwable startFailure) {
+    this.attached = attached;
     this.name = name;
     this.started = started;
     this.startFailure = startFailure;
   }
 
-  /** The entry of a replica that was opened. */
-  public static HostedReplica of(String name, Replica replica) {
-    return new HostedReplica(name, replica, null);
+  static HostedReplica of(String name, Replica replica, Replica.Attachment attached) {
+    return new HostedReplica(name, replica, attached, null);
   }
 
   static HostedReplica failed(String name, Throwable why) {
-    return new HostedReplica(name, null, why);
+    return new HostedReplica(name, null, Replica.Attachment.NONE, why);
   }
 
   /** The name of the group. */
@@ -55,6 +60,16 @@ public final class HostedReplica {
           "group " + name + " could not be started on this node: " + startFailure, startFailure);
     }
     return started;
+  }
+
+  /**
+   * The services that the node's extension has attached to the replica.
+   *
+   * @throws StoreFailedException if the replica could not be started
+   */
+  public <A extends Replica.Attachment> A attached(Class<A> type) {
+    Replica unused = replica();
+    return type.cast(attached);
   }
 
   /** The replica, also after its failure; empty if it could not be started. */
@@ -108,7 +123,12 @@ public final class HostedReplica {
   /** Ends the replica, and leaves its files. The calling thread must never be interrupted. */
   void close() {
     if (started != null && started.state().serving().close()) {
-      started.close();
+      closeNow();
     }
+  }
+
+  /** The same for a replica that refuses calls already; once. */
+  void closeNow() {
+    replica().close(attached);
   }
 }

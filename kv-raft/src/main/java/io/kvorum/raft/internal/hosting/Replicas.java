@@ -10,14 +10,13 @@ import io.kvorum.api.UnknownGroupException;
 import io.kvorum.raft.internal.node.DeferredFork;
 import io.kvorum.raft.internal.node.GroupFolder;
 import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.node.Joining;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
-import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.node.StartPlan;
 import io.kvorum.raft.internal.raft.GroupLevel;
-import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.replica.ReplicaOwner;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,7 +30,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,7 +49,8 @@ public final class Replicas {
 
   private final Host host;
   private final Replica first;
-  private final BiFunction<String, ReadProto.Scope, TimestampSource> timestamps;
+  private final Function<String, ReplicaOwner> owners;
+  private final Function<Replica, Replica.Attachment> attach;
   private final Object changes = new Object();
   private final SortedMap<String, HostedReplica> further = new ConcurrentSkipListMap<>();
   private volatile boolean closed; // set in a change
@@ -64,13 +64,18 @@ public final class Replicas {
   }
 
   /**
-   * @param timestamps finds the timestamps of clients that read a group as a part of a larger store
+   * @param owners returns the owner of the replica of a further group, by name
+   * @param attach builds the services of a replica, before it starts
    */
-  public Replicas(
-      Host host, Replica first, BiFunction<String, ReadProto.Scope, TimestampSource> timestamps) {
+  Replicas(
+      Host host,
+      Replica first,
+      Function<String, ReplicaOwner> owners,
+      Function<Replica, Replica.Attachment> attach) {
     this.host = host;
     this.first = first;
-    this.timestamps = timestamps;
+    this.owners = owners;
+    this.attach = attach;
   }
 
   // ---- queries -------------------------------------------------------------------------------
@@ -158,7 +163,7 @@ public final class Replicas {
   /**
    * Starts the replicas that the directory holds. A replica that cannot start is listed as failed.
    */
-  public void restart() {
+  void restart() {
     synchronized (changes) {
       try {
         DurableFiles.deleteTree(GroupFolder.scratch(host.directory()).path());
@@ -328,7 +333,7 @@ public final class Replicas {
   }
 
   /** Ends the replicas of all further groups side by side, and starts no more. */
-  public void close() {
+  void close() {
     synchronized (changes) {
       closed = true;
       List<CompletableFuture<Void>> ends = new ArrayList<>();
@@ -396,12 +401,12 @@ public final class Replicas {
           Replica.open(
               host.forGroup(settings, opened),
               first.seat().port()::add,
-              scope -> timestamps.apply(name, scope),
+              owners.apply(name),
               limit,
               opened);
-      replica.reportTo(first);
+      HostedReplica hosted = HostedReplica.of(name, replica, attach.apply(replica));
       replica.start();
-      return HostedReplica.of(name, replica);
+      return hosted;
     } catch (IOException | RuntimeException | Error e) {
       opened.undo(e);
       throw e;
@@ -430,7 +435,7 @@ public final class Replicas {
     if (nodes.isEmpty()) {
       throw new UnavailableException("no other node could have group " + folder.name(), null);
     }
-    return Joining.withMembers(settings(folder, List.of(), nodes));
+    return StartPlan.amongPeers(settings(folder, List.of(), nodes)).settings();
   }
 
   private NodeSettings joining(GroupFolder folder, Map<String, String> addresses) {

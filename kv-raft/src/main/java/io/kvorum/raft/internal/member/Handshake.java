@@ -26,12 +26,13 @@ public final class Handshake {
   private final GroupClock clock;
   private final Supplier<? extends Map<String, String>> members;
   private final BiConsumer<String, String> moved;
-  private volatile Supplier<? extends Map<String, String>> learners = Map::of;
+  private final Supplier<? extends Map<String, String>> learners;
   private final Set<String> welcome = ConcurrentHashMap.newKeySet();
 
   /**
    * @param raftTerm returns the durable term of this replica's Raft server
    * @param members returns the address of each member by name, as far as this replica knows
+   * @param learners returns the same for the members that stay learners
    * @param moved called with the new address of a replica that has moved
    */
   public Handshake(
@@ -40,6 +41,7 @@ public final class Handshake {
       VotingEligibility eligibility,
       LongSupplier raftTerm,
       Supplier<? extends Map<String, String>> members,
+      Supplier<? extends Map<String, String>> learners,
       BiConsumer<String, String> moved,
       GroupClock clock) {
     this.memory = memory;
@@ -47,16 +49,12 @@ public final class Handshake {
     this.eligibility = eligibility;
     this.raftTerm = raftTerm;
     this.members = members;
+    this.learners = learners;
     this.moved = moved;
     this.clock = clock;
     // A replica that greeted before a restart does not do it again, and may be a newer member than
     // any that this replica's log names: it may lead now.
     this.welcome.addAll(incarnations.names());
-  }
-
-  /** Counts these as members too, by name with their addresses. */
-  public void include(Supplier<? extends Map<String, String>> standingLearners) {
-    learners = standingLearners;
   }
 
   /** Answers a replica that has started; waits for the disk. */

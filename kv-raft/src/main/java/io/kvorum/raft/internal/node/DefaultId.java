@@ -64,7 +64,7 @@ public final class DefaultId {
   }
 
   /** Whether the node has its id by the first rule, and so must pass the two checks. */
-  public static boolean isOfGroupOfOne(NodeSettings settings) {
+  static boolean isOfGroupOfOne(NodeSettings settings) {
     String hostId = settings.startup().hostId();
     return hostId != null
         && !hostId.equals(settings.self().id())
@@ -77,7 +77,7 @@ public final class DefaultId {
    * Refuses the start if a seed runs in a cluster that does not have this node as its member. The
    * directory remembers that, or a later try would succeed while that cluster is silent.
    */
-  public static void checkBeforeStart(NodeSettings settings) {
+  static void checkBeforeStart(NodeSettings settings) {
     String id = settings.self().id();
     Path note = settings.dataDir().resolve(OUTGROWN);
     if (Files.exists(note)) {

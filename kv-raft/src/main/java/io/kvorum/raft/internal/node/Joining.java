@@ -3,25 +3,22 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
 /** Finds out the members of the group that a replica joins. */
-public final class Joining {
+final class Joining {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long TELLING_MILLIS = 500; // a shorter try knows only that it was short
@@ -30,46 +27,12 @@ public final class Joining {
   private Joining() {}
 
   /**
-   * The settings with all members: the members in the directory, or else the members that a node at
-   * one of the given addresses reports, plus this replica.
+   * The address of each voter, as a member at one of the given addresses reports them.
    *
-   * @throws UnavailableException if no member answers within the request timeout, or a {@link
-   *     Formation} does not end
-   * @throws InvalidArgumentException if the group belongs to another cluster, or the directory is
-   *     that of another replica
+   * @throws UnavailableException if no member answers within the request timeout
+   * @throws InvalidArgumentException if the group belongs to another cluster
    */
-  public static NodeSettings withMembers(NodeSettings settings) {
-    Map<String, String> found;
-    try {
-      found = StoredMembers.read(DataDirectory.log(settings.dataDir(), settings));
-    } catch (IOException e) {
-      found = Map.of(); // a damaged log is reported when it is opened
-    }
-    if (!knowsItsGroup(settings, found.keySet())) {
-      ReplicaIdentity.find(settings.dataDir()).ifPresent(identity -> identity.check(settings));
-      found =
-          settings.bootstrap() == Bootstrap.SEEDS && settings.replicas() > 0
-              ? new Formation(settings, InetAddress::getAllByName).members()
-              : ask(settings);
-    }
-    NodeSettings named = DefaultId.amongMembers(settings, found);
-    Map<String, Member> members = new LinkedHashMap<>();
-    found.forEach((id, address) -> members.put(id, Member.of(id, address)));
-    members.put(named.self().id(), named.self());
-    return named.withMembers(members.values());
-  }
-
-  private static boolean knowsItsGroup(NodeSettings settings, Set<String> stored) {
-    ReplicaIdentity identity = ReplicaIdentity.find(settings.dataDir()).orElse(null);
-    boolean founds =
-        identity != null && identity.isAlone() && settings.bootstrap() == Bootstrap.SEEDS;
-    if (stored.equals(Set.of(settings.self().id()))) {
-      return founds || identity == null || identity.remembers(); // else an unfinished copy
-    }
-    return stored.isEmpty() ? founds : stored.contains(settings.self().id());
-  }
-
-  private static Map<String, String> ask(NodeSettings settings) {
+  static Map<String, String> ask(NodeSettings settings) {
     Deadline deadline = settings.scheduler().deadline(settings.requestTimeout());
     Map<String, String> silent = new TreeMap<>();
     while (true) {

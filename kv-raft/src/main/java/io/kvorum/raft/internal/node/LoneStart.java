@@ -35,7 +35,7 @@ public final class LoneStart {
    * @throws UnavailableException if a group calls, and does not tell where it is or may not be
    *     joined
    */
-  public static NodeSettings resolve(NodeSettings settings) {
+  static NodeSettings resolve(NodeSettings settings) {
     List<String> group =
         ReplicaIdentity.find(settings.dataDir())
             .map(ReplicaIdentity::calledBy)

@@ -116,17 +116,7 @@ public final class ReplicaIdentity implements Memory {
     Properties properties = new Properties();
     if (Files.exists(file)) {
       read(file, properties);
-      if (properties.containsKey(RECOVERS)) {
-        throw new InvalidArgumentException(
-            "the recovery of the replica in "
-                + directory
-                + " was interrupted; do it again before the replica starts");
-      }
-      new ReplicaIdentity(file, properties, members).compare(directory, settings);
-      if (properties.containsKey(FENCED_BY)) {
-        throw new ReplicaIdentity(file, properties, members)
-            .fenced(properties.getProperty(FENCED_BY));
-      }
+      new ReplicaIdentity(file, properties, members).check(directory, settings);
       if (settings.join().isEmpty()) {
         compareMembers(directory, properties, replica, members, stored);
       } else if (settings.bootstrap() == Bootstrap.NAMED
@@ -248,13 +238,26 @@ public final class ReplicaIdentity implements Memory {
   }
 
   /**
-   * Refuses the directory of another replica, before a start waits for its group.
+   * Refuses a directory that cannot start with these settings, before a start waits for its group.
    *
    * @throws InvalidArgumentException with the names that the directory has
+   * @throws StoreFailedException if the directory is {@link #fence fenced}
    */
   void check(NodeSettings settings) {
-    if (!properties.containsKey(RECOVERS)) { // claim tells of that
-      compare(settings.dataDir(), settings);
+    check(settings.dataDir(), settings);
+  }
+
+  private void check(Path directory, NodeSettings settings) {
+    if (isRecovering()) {
+      throw new InvalidArgumentException(
+          "the recovery of the replica in "
+              + directory
+              + " was interrupted; do it again before the replica starts. The directory holds "
+              + words(cluster(), replica()));
+    }
+    compare(directory, settings);
+    if (properties.containsKey(FENCED_BY)) {
+      throw fenced(properties.getProperty(FENCED_BY));
     }
   }
 

@@ -6,10 +6,10 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.BlobReads;
 import io.kvorum.fsm.wire.Blob;
-import io.kvorum.raft.internal.backup.BackupBlobs;
 import io.kvorum.raft.internal.blob.BlobBacklog;
 import io.kvorum.raft.internal.blob.BlobSource;
 import io.kvorum.raft.internal.blob.BlobUser;
+import io.kvorum.raft.internal.blob.KeyList;
 import io.kvorum.raft.internal.health.CaughtUp;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
@@ -126,7 +126,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
   /* A silent member may hold the only copy, so only the operator can give that copy up. */
   private String advice(Set<Blob> missing) {
     return ". They belong to the keys "
-        + BackupBlobs.shown(BlobReads.keys(store, missing))
+        + KeyList.shown(BlobReads.keys(store, missing))
         + ". Start the silent members. If a disk is gone for good, start its member on an empty"
         + " directory: parts that no member holds then count as lost";
   }

@@ -54,8 +54,7 @@ public final class Membership {
   private final MembersChange change;
   private final Joiner joiner;
   private final boolean keepsLearners;
-  private volatile Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval =
-      remove -> CompletableFuture.completedFuture(null);
+  private final Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval;
   private @Nullable Addition addition; // the newest; guarded by this
 
   private record Addition(Newcomer learner, CompletableFuture<Void> end) {}
@@ -63,6 +62,7 @@ public final class Membership {
   /**
    * @param level the feature level of the group
    * @param peers asks any member, this one included
+   * @param beforeRemoval each removal waits for this step, whose failure refuses it
    */
   Membership(
       RaftGroup server,
@@ -73,7 +73,9 @@ public final class Membership {
       IntSupplier level,
       Peers peers,
       Scheduler scheduler,
-      boolean keepsLearners) {
+      boolean keepsLearners,
+      Function<PeerRequest.RemoveMember, CompletableFuture<Void>> beforeRemoval) {
+    this.beforeRemoval = beforeRemoval;
     this.keepsLearners = keepsLearners;
     this.server = server;
     this.members = members;
@@ -127,11 +129,6 @@ public final class Membership {
   /** The index of the log entry that names the members; negative while only the settings do. */
   public long index() {
     return members.index();
-  }
-
-  /** Has each removal wait for this step, whose failure refuses it. */
-  public void beforeRemoval(Function<PeerRequest.RemoveMember, CompletableFuture<Void>> step) {
-    beforeRemoval = step;
   }
 
   /** The names of the members without this replica. */

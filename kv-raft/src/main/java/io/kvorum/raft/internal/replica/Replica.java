@@ -9,8 +9,6 @@ import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.internal.backup.BackupSource;
-import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.blob.BlobSource;
 import io.kvorum.raft.internal.client.BarrierCalls;
@@ -19,10 +17,8 @@ import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.LargeReads;
-import io.kvorum.raft.internal.client.Relocation;
 import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.disk.StoreUse;
-import io.kvorum.raft.internal.health.Callbacks;
 import io.kvorum.raft.internal.health.CaughtUp;
 import io.kvorum.raft.internal.health.DiskUse;
 import io.kvorum.raft.internal.health.Health;
@@ -56,7 +52,6 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.service.Dispatcher;
-import io.kvorum.raft.internal.service.OperatorCalls;
 import io.kvorum.raft.internal.service.ReadCalls;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.submit.ReserveGate;
@@ -64,7 +59,6 @@ import io.kvorum.raft.internal.submit.Submitter;
 import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.raft.internal.watch.CommitSource;
 import io.kvorum.raft.internal.watch.Watches;
-import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.store.MemoryBudget;
 import java.io.IOException;
@@ -77,7 +71,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -118,7 +111,6 @@ public final class Replica {
   private final KvClient kv;
   private final Dispatcher dispatcher;
   private final ReadCalls readCalls;
-  private final OperatorCalls operatorCalls;
   private final GroupSeat seat;
   private final ServerStop stop;
   private final Opened opened;
@@ -129,40 +121,44 @@ public final class Replica {
   private final EligibilityCheck eligibilityCheck;
   private final Removal removal;
   private final AddressLookup lookup;
-  private final Backups backups;
   private final PeerLinks links;
   private final Scheduler scheduler;
   private final Host host;
   private final CaughtUp caughtUp;
   private final Health health;
   private final Statistics statistics;
-  private final @Nullable Callbacks callbacks;
+  private final ReplicaOwner owner;
   private final AtomicReference<String> loggedLeader = new AtomicReference<>("");
-  private volatile Runnable wakeFirst = () -> {};
 
   /** Gives a group its place at the port of the node. */
   public interface Seating {
     GroupSeat take(Host host, HostedGroup group, Opened opened) throws IOException;
   }
 
+  /** A service that is built on a replica from outside, and ends with it. */
+  public interface Attachment {
+    /** No service. */
+    Attachment NONE = new Attachment() {};
+
+    /** The replica begins to close; its log can still be read. */
+    default void beforeClose() {}
+
+    /** The calls of the replica are settled; its store is still open. */
+    default void close() {}
+  }
+
   /**
    * Opens the store and the log of a group. The replica answers no request before {@link #start}.
    *
-   * @param shards finds the timestamps of clients that read the group as a part of the sharded
-   *     store
    * @param limit bounds the feature level of the group
    * @param opened gets what is opened; {@link #close} closes all of it, also what was there before
    */
   public static Replica open(
-      Host host,
-      Seating seating,
-      Function<ReadProto.Scope, TimestampSource> shards,
-      GroupLevel.Limit limit,
-      Opened opened)
+      Host host, Seating seating, ReplicaOwner owner, GroupLevel.Limit limit, Opened opened)
       throws IOException {
     ReplicaState state = ReplicaState.open(host, opened);
     Replica replica =
-        new Replica(host, state, seating.take(host, state, opened), shards, limit, opened);
+        new Replica(host, state, seating.take(host, state, opened), owner, limit, opened);
     Scheduler unused = opened.add(host.scheduler()); // so that no task begins on a closed store
     return replica;
   }
@@ -171,10 +167,11 @@ public final class Replica {
       Host host,
       ReplicaState state,
       GroupSeat seat,
-      Function<ReadProto.Scope, TimestampSource> shards,
+      ReplicaOwner owner,
       GroupLevel.Limit limit,
       Opened opened) {
     this.seat = seat;
+    this.owner = owner;
     this.opened = opened;
     this.stop = new ServerStop(seat, state.machine(), host.scheduler());
     NodeSettings settings = host.settings();
@@ -205,6 +202,7 @@ public final class Replica {
             seat.eligibility(),
             seat.gate()::term,
             seat.members()::addresses,
+            seat.members()::learners,
             seat.port()::follow,
             state.clock());
     this.reads = new ReadIndexes(server, links, scheduler, handshake::knownTerm);
@@ -225,8 +223,8 @@ public final class Replica {
             () -> FeatureLevel.of(state.store()),
             this::ask,
             scheduler,
-            settings.keepsLearners());
-    handshake.include(seat.members()::learners);
+            settings.keepsLearners(),
+            owner::beforeRemoval);
     this.level =
         new GroupLevel(
             host.id(),
@@ -318,51 +316,16 @@ public final class Replica {
             parts,
             () -> Absence.of(server.voters(), links.unreachable()),
             host.scheduler());
-    this.health = new Health(server, caughtUp, host.reserve(), disk.fitness(), serving);
-    BackupSource backupSource =
-        new BackupSource(
-            state.machine(),
-            server,
-            state.store(),
-            state.applied()::last,
-            () -> health.ready().isYes(),
-            serving::isClosing,
-            partSource,
-            host.blobs().readers(),
-            host.scheduler());
-    this.backups = new Backups(host.id(), backupSource, host.scheduler());
-    this.dispatcher = new Dispatcher(identities, seat.port().first().identities());
+    this.health =
+        new Health(server, caughtUp, host.reserve(), disk.fitness(), serving, owner::furtherGroups);
+    this.dispatcher = new Dispatcher(identities, seat.port().first().identities(), owner::mark);
     this.readCalls =
         new ReadCalls(
-            state.store(),
-            state.applied(),
-            scope -> timestamps(scope, shards),
-            host.answerers(),
-            scheduler);
-    this.operatorCalls =
-        new OperatorCalls(
-            kv,
-            backupSource,
-            new Relocation(largeReads, writes, host.threads().users()),
-            new ReplicaReport(host, state, server, membership, health, level)::lines,
-            host.threads().users(),
-            scheduler);
+            state.store(), state.applied(), this::timestamps, host.answerers(), scheduler);
     readCalls.register(dispatcher);
-    operatorCalls.register(dispatcher, readCalls);
     new PeerHandlers(this, submitter, reads, handshake, identities, host.blobs(), parts)
         .register(dispatcher);
     this.statistics = statistics(host);
-    NodeListener listener = settings.listener();
-    this.callbacks =
-        listener == null
-            ? null
-            : new Callbacks(
-                host.id(),
-                listener,
-                server::leader,
-                host.reserve(),
-                serving::failure,
-                host.scheduler());
   }
 
   private Statistics statistics(Host host) {
@@ -401,14 +364,13 @@ public final class Replica {
         new BlobReplicator(host.id(), host.blobs(), server::voters, this::ask, links::unreachable));
   }
 
-  private TimestampSource timestamps(
-      ReadProto.Scope scope, Function<ReadProto.Scope, TimestampSource> shards) {
+  private TimestampSource timestamps(ReadProto.Scope scope) {
     state.serving().check();
     if (getsData()) { // if it asked others, nodes could ask each other in a circle
       throw new UnavailableException(
           "replica " + host.id() + " of " + host.settings().cluster() + " cannot answer yet", null);
     }
-    return scope == ReadProto.Scope.GROUP ? readTimestamps : shards.apply(scope);
+    return scope == ReadProto.Scope.GROUP ? readTimestamps : owner.timestamps(scope);
   }
 
   /** Begins what the replica does by itself, and answers others; once. */
@@ -427,16 +389,14 @@ public final class Replica {
             dispatcher,
             () -> {
               scheduler.start("kvorum-" + host.id() + "-failed", this::stopAfterFailure);
-              wakeListener();
+              owner.statusChanged();
             },
             () -> {
               logLeader();
-              wakeListener();
-            });
+              owner.statusChanged();
+            },
+            owner::catalogChanged);
     logLeader(); // a group of one may have elected it already
-    if (callbacks != null) {
-      callbacks.start();
-    }
     caughtUp.start(scheduler);
     lookup.start();
     eligibilityCheck.start();
@@ -490,28 +450,6 @@ public final class Replica {
             ? new Request.BeginHistory(scheduler.uuid(), 0, FirstCommand.time(server))
             : new Request.RaiseLevel(to);
     return submitter.submit(Commands.of(raise), scheduler.deadline(LEVEL_TIMEOUT));
-  }
-
-  /** Has the listener hear of the failures and leaders of the node's further groups, by name. */
-  public void watchOver(
-      Supplier<? extends Map<String, Throwable>> failures,
-      Supplier<? extends Map<String, String>> leaders) {
-    if (callbacks != null) {
-      callbacks.watchOver(failures);
-      callbacks.watchLeaders(leaders);
-    }
-  }
-
-  /** Has a new leader or a failure of this further group wake the listener of the first one. */
-  public void reportTo(Replica first) {
-    wakeFirst = first::wakeListener;
-  }
-
-  private void wakeListener() {
-    wakeFirst.run();
-    if (callbacks != null) {
-      callbacks.wake();
-    }
   }
 
   // ---- its parts -----------------------------------------------------------------------------
@@ -655,8 +593,27 @@ public final class Replica {
     return level;
   }
 
-  public Backups backups() {
-    return backups;
+  /** The context in which the replica runs. */
+  public Host host() {
+    return host;
+  }
+
+  /** Finds the bytes of large values, here or on other replicas. */
+  public BlobSource blobs() {
+    return partSource;
+  }
+
+  public LargeReads largeReads() {
+    return largeReads;
+  }
+
+  public ReadCalls readCalls() {
+    return readCalls;
+  }
+
+  /** The replica's status for an operator, by the name of each fact. */
+  public Map<String, String> report() {
+    return new ReplicaReport(host, state, server, membership, health, level).lines();
   }
 
   public Watches watches() {
@@ -677,7 +634,7 @@ public final class Replica {
 
   /** Whether the calling thread runs code of a user for this group. */
   public boolean isOwn() {
-    return watches.isOwn() || (callbacks != null && callbacks.isOwn());
+    return watches.isOwn();
   }
 
   // ---- its end -------------------------------------------------------------------------------
@@ -694,12 +651,18 @@ public final class Replica {
    * Serving#close}, in a thread that is never interrupted.
    */
   public void close() {
-    backups.close(); // while there is a log to read
+    close(Attachment.NONE);
+  }
+
+  /** The same for a replica with services, which end with it. */
+  public void close(Attachment attached) {
+    attached.beforeClose();
     leave();
     scheduler.beginStop();
     settle();
     links.close(); // first: a thread may wait for an answer
     endThreads();
+    attached.close();
 
     CompletableFuture<?> end = stop.begin();
     boolean hasEnded = Waiting.untilDone(end, SERVER_SECONDS, scheduler);
@@ -739,9 +702,6 @@ public final class Replica {
    */
   private void leave() {
     Serving serving = state.serving();
-    if (callbacks != null) {
-      callbacks.close(); // its owner knows what happens now
-    }
     if (serving.failure().isPresent()) {
       return;
     }
@@ -779,6 +739,5 @@ public final class Replica {
     maintenance.close();
     disk.close();
     readCalls.close();
-    operatorCalls.close();
   }
 }

@@ -65,8 +65,14 @@ final class ReplicaEvents implements ReplicaListener {
    *
    * @param whenFailed run once after a failure, from before or later
    * @param whenLeaderChanged run whenever this replica has found a leader; must not block
+   * @param whenRoutesChanged run for each new catalog of routes; must not block
    */
-  void connect(Dispatcher dispatcher, Runnable whenFailed, Runnable whenLeaderChanged) {
+  void connect(
+      Dispatcher dispatcher,
+      Runnable whenFailed,
+      Runnable whenLeaderChanged,
+      Runnable whenRoutesChanged) {
+    onRoutes = whenRoutesChanged;
     onLeader = whenLeaderChanged;
     service = dispatcher;
     onFailure = whenFailed;
@@ -111,10 +117,6 @@ final class ReplicaEvents implements ReplicaListener {
     if (action != null) {
       action.run();
     }
-  }
-
-  void watchRoutes(Runnable watcher) {
-    onRoutes = watcher;
   }
 
   @Override

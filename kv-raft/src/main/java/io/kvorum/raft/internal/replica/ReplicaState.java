@@ -89,14 +89,6 @@ public record ReplicaState(
         store, machine, applied, clock, events, serving, observation, host.scheduler());
   }
 
-  /**
-   * Tells this watcher, and no earlier watcher, of each new catalog of routes. The watcher must not
-   * block.
-   */
-  public void watchRoutes(Runnable watcher) {
-    events.watchRoutes(watcher);
-  }
-
   @Override
   public KvStateMachine stateMachine() {
     return machine;

@@ -32,12 +32,14 @@ public record SplitBrain(
     BooleanSupplier isUnused,
     Consumer<GroupCalls.Call> join) {
 
+  /** Whether a call could make the replica join another group. */
+  public boolean mayJoin() {
+    return bootstrap == Bootstrap.LONE && !holdsWrites(replica.state().store());
+  }
+
   /** Starts to watch the calls; call once. */
   public void watch(GroupCalls calls) {
     RaftGroup server = replica.server();
-    if (bootstrap == Bootstrap.LONE && !holdsWrites(replica.state().store())) {
-      replica.kv().prepareRedirect();
-    }
     calls.listen(
         () ->
             server.isElected()

@@ -37,15 +37,17 @@ public final class Dispatcher {
           CallProto.KindCase, BiFunction<CallProto, Caller, CompletableFuture<ResultProto>>>
       calls = new ConcurrentHashMap<>();
 
-  private volatile UnaryOperator<ResultProto> marks = result -> result;
+  private final UnaryOperator<ResultProto> marks;
 
   /**
    * Without handlers.
    *
    * @param members knows the members of the group
    * @param nodes knows the members of the first group
+   * @param marks gets the result of each call, and must not block
    */
-  public Dispatcher(Identities members, Identities nodes) {
+  public Dispatcher(Identities members, Identities nodes, UnaryOperator<ResultProto> marks) {
+    this.marks = marks;
     this.authorization = new Authorization(members, nodes);
     onOwned(PeerRequest.Call.class, (call, caller) -> answer(call.call(), caller));
   }
@@ -88,11 +90,6 @@ public final class Dispatcher {
   public void onCall(
       CallProto.KindCase kind, Executor threads, Function<CallProto, ResultProto.Builder> handler) {
     onCall(kind, call -> CompletableFuture.supplyAsync(() -> handler.apply(call).build(), threads));
-  }
-
-  /** Passes the result of each call through a function, which must not block. */
-  public void markResults(UnaryOperator<ResultProto> mark) {
-    marks = mark;
   }
 
   /** See {@link Callers.Handler}. */

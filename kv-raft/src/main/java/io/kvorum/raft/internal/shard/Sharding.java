@@ -15,8 +15,10 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.replica.Replica;
@@ -52,6 +54,7 @@ public final class Sharding {
   private final Shards shards;
   private final ShardRouter router;
   private final FirstGroupRoutes firstRoutes;
+  private final KvClient nodeKv;
   private final RangeTasks tasks;
   private final MigrationScheduler migrations;
 
@@ -59,6 +62,7 @@ public final class Sharding {
   private final CallThreads threads;
   private final Duration timeout;
   private volatile Runnable hosting = () -> {};
+  private volatile boolean started;
   private volatile boolean closed;
 
   /**
@@ -88,6 +92,10 @@ public final class Sharding {
     this.shards = new Shards(first.router(), catalog, replicas, elsewhere, numbers);
     this.router = new ShardRouter(first.router(), shards, first.watches());
     this.firstRoutes = new FirstGroupRoutes(first, catalog);
+    this.nodeKv =
+        first
+            .router()
+            .client(new SpreadingRouter(first.router(), firstRoutes, deadline -> router), timeout);
     this.tasks = new RangeTasks(first.server().self(), shards, first.seat().links());
     this.migrations = new MigrationScheduler(first.server().self(), shards, tasks);
     this.scheduler = scheduler;
@@ -103,9 +111,6 @@ public final class Sharding {
   public void register(Runnable followCatalog) {
     hosting = followCatalog;
     tasks.register(first.dispatcher());
-    first.dispatcher().markResults(firstRoutes::mark);
-    first.backups().refuseAloneWhen(() -> firstRoutes.isSpread(0));
-    first.kv().routeBy(new SpreadingRouter(first.router(), firstRoutes, deadline -> router));
     boolean unused = firstRoutes.isSpread(0);
   }
 
@@ -116,7 +121,29 @@ public final class Sharding {
   public void start() {
     repeat(this::sweep); // apart: a poll waits for each group that is lost
     repeat(this::look);
-    first.state().watchRoutes(() -> threads.background().execute(this::follow));
+    started = true;
+  }
+
+  /** The log of the first group has replaced the catalog. Does not block. */
+  public void catalogChanged() {
+    if (started && !closed) {
+      threads.background().execute(this::follow);
+    }
+  }
+
+  /** The store of {@code node.kv()}: the first group, or all groups once that group has routes. */
+  public KvClient nodeKv() {
+    return nodeKv;
+  }
+
+  /** Whether the first group has routes. */
+  public boolean isSpread() {
+    return firstRoutes.isSpread(0);
+  }
+
+  /** Adds the routing facts for clients to a result of the first group. */
+  public ResultProto mark(ResultProto result) {
+    return firstRoutes.mark(result);
   }
 
   /* A catalog that comes with a checkpoint raises no event; the next poll finds it. */
@@ -164,7 +191,6 @@ public final class Sharding {
   /** Ends the thread that moves ranges; another node goes on with them. */
   public void close() {
     closed = true;
-    first.state().watchRoutes(() -> {});
     migrations.close();
     shards.close();
     copy.close();
@@ -266,7 +292,7 @@ public final class Sharding {
     if (catalog.known().isEmpty()) {
       Object unused = catalog.awaitNewest(scheduler.deadline(timeout));
     }
-    return shards.table().hasFirst() ? first.kv() : first.router().client(router, timeout);
+    return shards.table().hasFirst() ? nodeKv : first.router().client(router, timeout);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#balance}. */

@@ -33,6 +33,7 @@ class CallbacksTest {
   private final DiskReserve reserve = new DiskReserve("n1", RESERVE, free::get, Scheduler.SYSTEM);
   private final List<String> told = new CopyOnWriteArrayList<>();
 
+  private final Map<String, Throwable> failed = new ConcurrentHashMap<>();
   private Callbacks callbacks = start(new Recording());
 
   private class Recording implements NodeListener {
@@ -59,7 +60,15 @@ class CallbacksTest {
 
   private Callbacks start(NodeListener listener) {
     Callbacks begun =
-        new Callbacks("n1", listener, leader::get, reserve, failure::get, Scheduler.SYSTEM);
+        new Callbacks(
+            "n1",
+            listener,
+            leader::get,
+            reserve,
+            failure::get,
+            () -> failed,
+            Map::of,
+            Scheduler.SYSTEM);
     begun.start();
     return begun;
   }
@@ -92,8 +101,6 @@ class CallbacksTest {
 
   @Test
   void isToldOnceOfEachGroupThatFails() {
-    Map<String, Throwable> failed = new ConcurrentHashMap<>();
-    callbacks.watchOver(() -> failed);
     failed.put("a", new IllegalStateException("disk"));
     callbacks.wake();
     await().until(() -> told.contains("group a disk"));

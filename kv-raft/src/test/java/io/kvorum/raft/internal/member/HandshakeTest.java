@@ -37,6 +37,7 @@ class HandshakeTest {
         new VotingEligibility(),
         () -> 1,
         () -> OLD_MEMBERS,
+        Map::of,
         moved::put,
         new GroupClock("n1", System::currentTimeMillis, System::nanoTime, new SkippedTime()));
   }

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.groups;
+
+import io.kvorum.api.ReplicatedKv;
+import io.kvorum.raft.internal.backup.BackupSource;
+import io.kvorum.raft.internal.backup.Backups;
+import io.kvorum.raft.internal.client.Relocation;
+import io.kvorum.raft.internal.hosting.HostedReplica;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.replica.ReplicaState;
+import io.kvorum.raft.internal.service.OperatorCalls;
+import java.util.function.BooleanSupplier;
+
+/** The backups of one replica, and its answers to operators. Thread-safe. */
+public final class ReplicaAdmin implements Replica.Attachment {
+
+  private final ReplicatedKv kv;
+  private final Backups backups;
+  private final OperatorCalls calls;
+
+  /**
+   * Adds the handlers to a replica that has not started yet.
+   *
+   * @param kv the store that users see under the name of the group
+   * @param isSpread whether that store has keys in other groups
+   */
+  public ReplicaAdmin(Replica replica, ReplicatedKv kv, BooleanSupplier isSpread) {
+    Host host = replica.host();
+    ReplicaState state = replica.state();
+    BackupSource source =
+        new BackupSource(
+            state.machine(),
+            replica.server(),
+            state.store(),
+            state.applied()::last,
+            () -> replica.health().ready().isYes(),
+            state.serving()::isClosing,
+            replica.blobs(),
+            host.blobs().readers(),
+            isSpread,
+            host.scheduler());
+    this.kv = kv;
+    this.backups = new Backups(host.id(), source, host.scheduler());
+    this.calls =
+        new OperatorCalls(
+            kv,
+            source,
+            new Relocation(replica.largeReads(), replica.writes(), host.threads().users()),
+            replica::report,
+            host.threads().users(),
+            host.scheduler());
+    calls.register(replica.dispatcher(), replica.readCalls());
+  }
+
+  /**
+   * The services of a hosted replica.
+   *
+   * @throws io.kvorum.api.StoreFailedException if the replica could not be started
+   */
+  public static ReplicaAdmin of(HostedReplica hosted) {
+    return hosted.attached(ReplicaAdmin.class);
+  }
+
+  public ReplicatedKv kv() {
+    return kv;
+  }
+
+  public Backups backups() {
+    return backups;
+  }
+
+  @Override
+  public void beforeClose() {
+    backups.close();
+  }
+
+  @Override
+  public void close() {
+    calls.close();
+  }
+}

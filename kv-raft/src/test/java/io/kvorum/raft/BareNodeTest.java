@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.raft.internal.hosting.NodeExtension;
+import io.kvorum.raft.internal.hosting.NodeLifecycle;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.replica.ReplicaStatus;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node without an extension. */
+@Timeout(240)
+@Tag("slow")
+class BareNodeTest {
+
+  @TempDir Path folder;
+
+  @Test
+  void servesOneGroupAndLoadsNoClassOfShardingPlacementOrBackups() throws Exception {
+    Path output = folder.resolve("output");
+    Process child =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-Xlog:class+load:file=classes:none:filecount=0",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Life.class.getName())
+            .directory(folder.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      int status = child.waitFor();
+      assertThat(status).as(Files.readString(output)).isZero();
+    } finally {
+      child.destroyForcibly();
+    }
+
+    assertThat(Files.readAllLines(folder.resolve("classes")))
+        .map(line -> line.replaceFirst(" .*", ""))
+        .contains(Replica.class.getName())
+        .filteredOn(name -> name.matches("io\\.kvorum\\..*\\.(shard|placement|backup|groups)\\..*"))
+        .isEmpty();
+  }
+
+  /** Founds a group, writes, and reads the value after a restart. */
+  static final class Life {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    public static void main(String[] arguments) {
+      Path directory = Path.of("data");
+      byte[] key = "key".getBytes(UTF_8);
+      Replica closed;
+      try (NodeLifecycle<NodeExtension> running = start(directory)) {
+        running.node().kv().put(key, key);
+        closed = running.node().replicas().first();
+        assertThat(closed.status()).isEqualTo(ReplicaStatus.VOTER);
+      }
+      assertThat(closed.status()).isEqualTo(ReplicaStatus.CLOSED);
+      try (NodeLifecycle<NodeExtension> running = start(directory)) {
+        assertThat(running.node().kv().get(key)).isEqualTo(key);
+      }
+    }
+
+    private static NodeLifecycle<NodeExtension> start(Path directory) {
+      NodeBuilder builder = new NodeBuilder();
+      KvNode.Builder unused = builder.dataDir(directory).requestTimeout(PATIENCE);
+      return NodeLifecycle.start(builder.settings(), (host, replicas) -> new NodeExtension() {});
+    }
+  }
+}
