@@ -38,6 +38,7 @@
     <module>kv-raft</module>
     <module>kv-metrics</module>
     <module>kv-testkit</module>
+    <module>kv-s3</module>
     <module>kv-spring-boot-starter</module>
     <module>kv-cli</module>
     <module>kv-bench</module>
@@ -74,6 +75,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>     <!-- latencies of benchmarks -->
     <jackson.version>2.22.3</jackson.version>              <!-- JSON of kv, and of benchmarks -->
     <micrometer.version>1.18.0</micrometer.version>        <!-- metrics; only kv-metrics has it -->
+    <awssdk.version>2.59.7</awssdk.version>                <!-- backups in a bucket; only kv-s3 has it -->
     <spring.boot.version>4.2.0</spring.boot.version>       <!-- only the starter has it -->
     <shedlock.version>6.6.1</shedlock.version>             <!-- optional in the starter; a release with its suite for providers -->
     <commons.rng.version>1.7</commons.rng.version>         <!-- zipfian choice of keys in benchmarks -->
@@ -132,6 +134,7 @@
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-fsm</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-metrics</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.kvorum</groupId><artifactId>kv-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
@@ -157,6 +160,8 @@
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${awssdk.version}</version></dependency>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>${awssdk.version}</version></dependency>
       <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-core</artifactId><version>${shedlock.version}</version></dependency>
       <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><version>${shedlock.version}</version></dependency>
       <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock.version}</version></dependency>

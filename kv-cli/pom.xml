@@ -24,6 +24,8 @@
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-store</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-raft</artifactId></dependency>
     <dependency><groupId>io.kvorum</groupId><artifactId>kv-testkit</artifactId></dependency>
+    <!-- About 9 MB. A restore from a bucket must not wait for a second download. -->
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId></dependency>
@@ -60,6 +62,18 @@
               <skip>${kv.classpath.skip}</skip>
               <includeScope>runtime</includeScope>
               <outputFile>${project.build.directory}/kv/dependencies</outputFile>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals><goal>add-test-source</goal></goals>
+            <configuration>
+              <sources><source>../kv-s3/src/fixtures/java</source></sources>
             </configuration>
           </execution>
         </executions>

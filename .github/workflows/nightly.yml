@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        module: [kv-api, kv-store, kv-fsm, kv-raft, kv-metrics, kv-testkit, kv-spring-boot-starter, kv-cli, kv-bench]
+        module: [kv-api, kv-store, kv-fsm, kv-raft, kv-metrics, kv-testkit, kv-s3, kv-spring-boot-starter, kv-cli, kv-bench]
     name: ${{ matrix.module }}
     steps:
       - uses: actions/checkout@v4
@@ -27,6 +27,7 @@ jobs:
           distribution: temurin
           java-version: '17'
           cache: maven
+      - uses: mamba-org/setup-micromamba@v2 # for .ci/tools
       - name: Test
         run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/nightly ${{ matrix.module }}
       - name: Take back the files of root

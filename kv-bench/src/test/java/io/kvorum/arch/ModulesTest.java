@@ -32,6 +32,8 @@ final class ModulesTest {
           .definedBy("io.kvorum.raft..")
           .layer("metrics")
           .definedBy("io.kvorum.metrics..")
+          .layer("s3")
+          .definedBy("io.kvorum.s3..")
           .layer("testkit")
           .definedBy("io.kvorum.testkit..")
           .layer("cli")
@@ -48,10 +50,12 @@ final class ModulesTest {
           .mayOnlyAccessLayers("api", "store", "fsm")
           .whereLayer("metrics")
           .mayOnlyAccessLayers("api", "raft")
+          .whereLayer("s3")
+          .mayOnlyAccessLayers("api", "raft")
           .whereLayer("testkit")
           .mayOnlyAccessLayers("api", "store", "fsm", "raft")
           .whereLayer("cli")
-          .mayOnlyAccessLayers("api", "store", "fsm", "raft", "testkit")
+          .mayOnlyAccessLayers("api", "store", "fsm", "raft", "s3", "testkit")
           .whereLayer("bench")
           .mayNotBeAccessedByAnyLayer()
           .ensureAllClassesAreContainedInArchitecture();
@@ -79,6 +83,15 @@ final class ModulesTest {
           .resideInAPackage("org.rocksdb..")
           .because(
               "native objects have one owner; the other packages are what it is compared with");
+
+  @ArchTest
+  static final ArchRule ONLY_ONE_MODULE_KNOWS_THE_AWS_SDK =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.kvorum.s3")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("software.amazon..");
 
   /** Each store that keeps the promises of CheckpointableStore will do; its tests run on two. */
   @ArchTest

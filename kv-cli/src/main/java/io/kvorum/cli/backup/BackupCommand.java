@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "backup",
     mixinStandardHelpOptions = true,
-    description = "Adds a backup of a running group to a folder on this host.",
+    description = "Adds a backup of a running group to a folder on this host or in a bucket.",
     footer = {
       "",
       "Only what the last backup in the folder does not have is copied. kv check reads a backup"
@@ -53,7 +53,9 @@ public final class BackupCommand implements Callable<Integer> {
   private boolean json;
 
   @Parameters(paramLabel = "FOLDER", description = "the folder of backups, one for each group")
-  private Path folder = Path.of("");
+  private String typedFolder = "";
+
+  @Mixin private BucketOptions bucket = new BucketOptions();
 
   @Spec private @Nullable CommandSpec spec;
 
@@ -62,6 +64,10 @@ public final class BackupCommand implements Callable<Integer> {
     if (sharded && group.name() != null) {
       throw new InvalidInputException("--sharded is for all groups: leave out --group");
     }
+    return bucket.in(typedFolder, this::backUp);
+  }
+
+  private int backUp(Path folder) {
     Terminal terminal = Terminal.of(spec);
     try (RunningMember member = RunningMember.reach(addresses, tls.dialling(), group.name())) {
       if (sharded) {

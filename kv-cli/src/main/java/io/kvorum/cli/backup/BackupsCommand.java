@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -29,14 +30,20 @@ public final class BackupsCommand {
       mixinStandardHelpOptions = true,
       description = "Prints the backups of a folder, the oldest first.",
       footer = {"", "kv check verifies them, and prints the spans of time that can be restored."})
-  void list(
-      @Parameters(paramLabel = "FOLDER", description = "the folder of backups") Path folder,
+  int list(
+      @Parameters(paramLabel = "FOLDER", description = "the folder of backups") String folder,
+      @Mixin BucketOptions bucket,
       @Option(names = "--json", description = "print a line of JSON for each") boolean json) {
+    return bucket.in(folder, path -> list(path, json));
+  }
+
+  private int list(Path folder, boolean json) {
     if (!BackupFolder.holdsBackups(folder)) {
       throw new InvalidInputException("there is no backup in " + folder);
     }
     Terminal terminal = Terminal.of(spec);
     BackupFolder.list(folder).forEach(backup -> terminal.print(BackupCommand.line(backup, json)));
+    return 0;
   }
 
   @Command(
@@ -48,8 +55,9 @@ public final class BackupsCommand {
         "A backup stays if either option keeps it. The newest sound one always stays.",
         "Exit code: 0 done, 1 it failed, 2 the options cannot be used."
       })
-  void prune(
-      @Parameters(paramLabel = "FOLDER", description = "the folder of backups") Path folder,
+  int prune(
+      @Parameters(paramLabel = "FOLDER", description = "the folder of backups") String folder,
+      @Mixin BucketOptions bucket,
       @Option(names = "--keep", paramLabel = "N", description = "keep the newest N of each group")
           @Nullable Integer keep,
       @Option(
@@ -61,11 +69,16 @@ public final class BackupsCommand {
       throw new InvalidInputException("name --keep, --older-than, or both");
     }
     Duration age = olderThan == null ? Duration.ZERO : Times.age(olderThan);
+    return bucket.in(folder, path -> prune(path, keep == null ? 1 : keep, age));
+  }
+
+  private int prune(Path folder, int keep, Duration age) {
     Terminal terminal = Terminal.of(spec);
     try {
-      List<Path> deleted = BackupFolder.prune(folder, keep == null ? 1 : keep, age);
+      List<Path> deleted = BackupFolder.prune(folder, keep, age);
       deleted.forEach(backup -> terminal.print("deleted " + backup));
       terminal.print(deleted.size() + " deleted, " + BackupFolder.list(folder).size() + " kept");
+      return 0;
     } catch (InvalidArgumentException e) {
       throw new InvalidInputException(String.valueOf(e.getMessage()));
     }

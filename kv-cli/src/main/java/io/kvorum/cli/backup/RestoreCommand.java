@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -35,7 +36,9 @@ public final class RestoreCommand implements Callable<Integer> {
       index = "0",
       paramLabel = "BACKUP",
       description = "a folder of backups, one backup in it, or a file with a backup stream")
-  private Path backup = Path.of("");
+  private String source = "";
+
+  @Mixin private BucketOptions bucket = new BucketOptions();
 
   @Parameters(
       index = "1",
@@ -74,13 +77,17 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    return bucket.in(source, this::restore);
+  }
+
+  private int restore(Path backup) {
     if (!Files.exists(backup)) {
       throw new InvalidInputException("there is no backup " + backup);
     }
     if (time != null && timestamp != null) {
       throw new InvalidInputException("--time and --timestamp exclude each other");
     }
-    Commit last = restore(builder());
+    Commit last = restore(builder(), backup);
     Instant moment = Instant.ofEpochMilli(LogTime.millisOf(last.timestamp()));
     Terminal terminal = Terminal.of(spec);
     if (json) {
@@ -106,7 +113,7 @@ public final class RestoreCommand implements Callable<Integer> {
     return cluster == null ? builder : builder.cluster(cluster);
   }
 
-  private Commit restore(KvNode.Builder builder) {
+  private Commit restore(KvNode.Builder builder, Path backup) {
     if (timestamp != null) {
       return builder.restore(backup, timestamp);
     }

@@ -5,9 +5,12 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.StoreLockedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.cli.backup.BucketOptions;
 import io.kvorum.raft.ReplicaCheck;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.raft.internal.backup.BackupStorage;
 import io.kvorum.store.check.StoreCheck;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -18,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
@@ -46,23 +50,37 @@ public final class CheckCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "DIR",
       description = "the directory of a store, of a replica, or of backups")
-  private Path dir = Path.of("");
+  private String typedDir = "";
+
+  @Mixin private BucketOptions bucket = new BucketOptions();
 
   @Spec private @Nullable CommandSpec spec;
 
   @Override
   public Integer call() {
+    return bucket.in(typedDir, this::check);
+  }
+
+  private int check(Path dir) {
     CommandSpec command = spec;
     if (command == null) {
       throw new IllegalStateException("not run through picocli");
     }
     PrintWriter out = command.commandLine().getOut();
     try {
-      return BackupFolder.holdsBackups(dir) ? backups(out) : print(out, stores());
+      if (BackupFolder.holdsBackups(dir)) {
+        return backups(out, dir);
+      } else if (BackupStorage.isBucket(dir)) {
+        throw new InvalidArgumentException("there is no backup in " + dir);
+      }
+      return print(out, stores(dir));
     } catch (StoreCorruptException e) {
       return print(
           out, Map.of(dir, new StoreCheck.Report(0, 0, List.of(String.valueOf(e.getMessage())))));
-    } catch (StoreFailedException | StoreLockedException | InvalidArgumentException e) {
+    } catch (StoreFailedException
+        | StoreLockedException
+        | UnavailableException
+        | InvalidArgumentException e) {
       // Access is denied or the read fails: that says nothing about the content.
       throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
     } finally {
@@ -70,7 +88,7 @@ public final class CheckCommand implements Callable<Integer> {
     }
   }
 
-  private Map<Path, StoreCheck.Report> stores() {
+  private static Map<Path, StoreCheck.Report> stores(Path dir) {
     if (!ReplicaCheck.isReplica(dir)) {
       return Map.of(dir, StoreCheck.check(dir));
     }
@@ -79,7 +97,7 @@ public final class CheckCommand implements Callable<Integer> {
     return results;
   }
 
-  private int backups(PrintWriter out) {
+  private static int backups(PrintWriter out, Path dir) {
     BackupReport report = BackupFolder.verify(dir);
     int code = print(out, report.results());
     report.warnings().forEach(warning -> out.println("warning: " + warning));

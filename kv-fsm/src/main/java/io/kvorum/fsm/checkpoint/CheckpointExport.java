@@ -64,6 +64,11 @@ public final class CheckpointExport {
     /** Reads a file that the manifest lists. */
     InputStream open(String path) throws IOException;
 
+    /** The checkpoint's directory, if that is on this host. The caller changes nothing in it. */
+    default Optional<Path> directory() {
+      return Optional.empty();
+    }
+
     /** Releases the checkpoint, which may then be deleted. */
     @Override
     void close();
@@ -87,6 +92,11 @@ public final class CheckpointExport {
       }
 
       @Override
+      public Optional<Path> directory() {
+        return Optional.of(held.dir());
+      }
+
+      @Override
       public void close() {
         held.close();
       }
@@ -106,8 +116,7 @@ public final class CheckpointExport {
   public static Path copy(
       Source source, Path folder, String noteName, Note note, Cancellation cancel)
       throws IOException {
-    CheckpointManifest manifest =
-        CheckpointManifest.decode(new String(source.manifest(), StandardCharsets.UTF_8));
+    CheckpointManifest manifest = decode(source.manifest());
     String name = Checkpoint.name(manifest.position());
     Path copy = folder.resolve(name);
     Path unfinished = folder.resolve(UNFINISHED + name);
@@ -154,6 +163,42 @@ public final class CheckpointExport {
       }
       throw e;
     }
+  }
+
+  private static CheckpointManifest decode(byte[] manifest) {
+    return CheckpointManifest.decode(new String(manifest, StandardCharsets.UTF_8));
+  }
+
+  /** A file that a manifest lists, by its path below the checkpoint. */
+  public record Listed(String path, long bytes, String sha256) {}
+
+  /** The files of a checkpoint or of a copy, without the manifest. */
+  public static List<Listed> listed(Path checkpoint) throws IOException {
+    return CheckpointManifest.read(checkpoint).files().stream()
+        .map(file -> new Listed(file.path(), file.size(), file.sha256()))
+        .toList();
+  }
+
+  /** Where a copy has its manifest. */
+  public static Path manifest(Path copy) {
+    return copy.resolve(CheckpointManifest.FILE_NAME);
+  }
+
+  /** The manifest for a copy of a checkpoint, with this content of the additional file. */
+  public static byte[] manifestWith(Path checkpoint, String noteName, byte[] note)
+      throws IOException {
+    CheckpointManifest manifest = CheckpointManifest.read(checkpoint);
+    List<CheckpointManifest.Entry> files = new ArrayList<>(manifest.files());
+    files.removeIf(file -> file.path().equals(noteName));
+    HexFormat hex = HexFormat.of();
+    files.add(
+        new CheckpointManifest.Entry(
+            noteName,
+            note.length,
+            hex.formatHex(CheckpointManifest.digest("SHA-256").digest(note)),
+            hex.formatHex(CheckpointManifest.digest("MD5").digest(note))));
+    files.sort(Comparator.comparing(CheckpointManifest.Entry::path));
+    return new CheckpointManifest(manifest.position(), files).encode();
   }
 
   /** Takes a copy out of its folder, at once and durably; {@link #deleteUnfinished} deletes it. */
@@ -207,14 +252,16 @@ public final class CheckpointExport {
 
   /** The files that a copy should have: its manifest, and those that the manifest lists. */
   public static List<Path> files(Path copy) throws IOException {
-    List<Path> files = new ArrayList<>(List.of(copy.resolve(CheckpointManifest.FILE_NAME)));
+    List<Path> files = new ArrayList<>(List.of(manifest(copy)));
     CheckpointManifest.read(copy).files().forEach(file -> files.add(copy.resolve(file.path())));
     return files;
   }
 
-  /* The table files of the newest copy, by hash. Terms come first: a restored group goes back in
-   * its indexes. */
-  private static Map<String, Path> newestTables(Path folder) throws IOException {
+  /**
+   * The table files of the newest copy, by hash. Terms come first: a restored group goes back in
+   * its indexes.
+   */
+  public static Map<String, Path> newestTables(Path folder) throws IOException {
     Optional<Path> newest =
         CheckpointCheck.checkpoints(folder).stream()
             .max(

@@ -11,7 +11,6 @@ import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.raft.internal.blob.KeyList;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.StoredRecords;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,7 +34,7 @@ public final class BackupBlobs {
 
   private static final String DIRECTORY = "parts";
 
-  /** The ratio of pause to work in a copy. The copy pauses because writes go on meanwhile. */
+  /** The ratio of pause to work in a copy to a disk, whose fsyncs delay those of the log. */
   private static final int PAUSES = 4;
 
   private static final Pattern PATH = Pattern.compile(DIRECTORY + "/([0-9a-f]{64})\\.([0-9]{1,9})");
@@ -79,14 +78,14 @@ public final class BackupBlobs {
 
   /**
    * Adds blobs to a directory, which is made if it is needed; durable on return. A blob that the
-   * folder has unchanged becomes a link to the existing file.
+   * folder has unchanged is shared with the existing file.
    *
    * @return the blobs that neither the folder nor a replica has
    */
   static Set<Blob> add(
       Set<Blob> wanted,
       Source source,
-      Path folder,
+      BlobIndex folder,
       Path directory,
       Cancellation cancel,
       Ticker ticker)
@@ -95,14 +94,15 @@ public final class BackupBlobs {
     if (wanted.isEmpty()) {
       return lost;
     }
-    List<Path> earlier = in(folder);
-    DurableFiles.create(directory);
+    BackupStorage storage = BackupStorage.of(directory);
+    storage.create(directory);
     for (Blob blob : wanted) {
       if (cancel.isCancelled()) {
         throw new CancelledException("a backup was broken off");
       }
       Path file = directory.resolve(blob.sha256());
-      if (find(blob, List.of(directory)).isEmpty() && !isLinked(blob, earlier, file)) {
+      List<Path> earlier = folder.directories(blob);
+      if (!storage.holds(file, blob.length(), blob.sha256()) && !isShared(blob, earlier, file)) {
         long begin = ticker.nanos();
         Optional<byte[]> content = fetch(blob, source);
         if (content.isEmpty()) {
@@ -111,12 +111,14 @@ public final class BackupBlobs {
         if (content.isEmpty()) {
           lost.add(blob);
         } else {
-          DurableFiles.replace(file, content.get());
+          storage.replace(file, content.get());
         }
-        ticker.park(PAUSES * (ticker.nanos() - begin));
+        if (!BackupStorage.isBucket(directory)) {
+          ticker.park(PAUSES * (ticker.nanos() - begin));
+        }
       }
     }
-    DurableFiles.sync(directory);
+    storage.sync(directory);
     return lost;
   }
 
@@ -133,19 +135,14 @@ public final class BackupBlobs {
     }
   }
 
-  /* Not every file system has links; without links each backup holds all of its blobs. */
-  private static boolean isLinked(Blob blob, List<Path> earlier, Path link) {
-    try {
-      for (Path directory : earlier) {
-        if (find(blob, List.of(directory)).isPresent()) {
-          Files.createLink(link, directory.resolve(blob.sha256()));
-          return true;
-        }
+  private static boolean isShared(Blob blob, List<Path> earlier, Path copy) throws IOException {
+    for (Path directory : earlier) {
+      Path file = directory.resolve(blob.sha256());
+      if (BackupStorage.of(copy).share(file, copy, blob.length(), blob.sha256())) {
+        return true;
       }
-      return false;
-    } catch (IOException | UnsupportedOperationException e) {
-      return false;
     }
+    return false;
   }
 
   /** Names the keys whose large values a backup lacks, for a message. */

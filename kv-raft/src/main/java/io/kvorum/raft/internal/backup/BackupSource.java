@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -234,6 +235,11 @@ public final class BackupSource implements LogSource {
         public InputStream open(String path) throws IOException {
           Optional<Blob> part = BackupBlobs.blob(path);
           return part.isPresent() ? BackupSource.this.open(part.get()) : files.open(path);
+        }
+
+        @Override
+        public Optional<Path> directory() {
+          return files.directory();
         }
 
         @Override

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
@@ -11,7 +12,6 @@ import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.codec.StoreKeys;
 import io.kvorum.store.codec.StoreRecords;
@@ -19,7 +19,9 @@ import io.kvorum.store.rocks.StoredRecords;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,10 +50,14 @@ final class BackupWriter implements CheckpointExport.Note {
 
   Backup write() throws IOException {
     FolderOwner.checkKind(folder, false);
-    DurableFiles.create(folder);
-    try (DirectoryLock lock = DirectoryLock.take(folder)) {
+    BackupStorage storage = BackupStorage.of(folder);
+    storage.create(folder);
+    try (BackupStorage.Lock lock = storage.lock(folder)) {
       BackupNote note =
-          BackupNote.read(CheckpointExport.copy(checkpoint, folder, BackupNote.FILE, this, cancel));
+          BackupNote.read(
+              storage instanceof ObjectStorage bucket
+                  ? upload(bucket)
+                  : CheckpointExport.copy(checkpoint, folder, BackupNote.FILE, this, cancel));
       if (!note.lostKeys().isEmpty()) {
         LOG.warn("the backup {} {}", note.path(), BackupBlobs.lacking(note.lostKeys()));
       }
@@ -59,33 +65,96 @@ final class BackupWriter implements CheckpointExport.Note {
     }
   }
 
-  /* The history is read from the copy: the replica may be remote, and of an older release. */
+  /* RocksDB opens only files of this host, so a checkpoint of another node is staged here. */
+  private Path upload(ObjectStorage bucket) throws IOException {
+    Optional<Path> own = checkpoint.directory();
+    if (own.isPresent()) {
+      return upload(bucket, own.get());
+    }
+    Path scratch = BackupNote.scratch();
+    try {
+      return upload(
+          bucket,
+          CheckpointExport.copy(checkpoint, scratch, BackupNote.FILE, any -> new byte[0], cancel));
+    } finally {
+      DurableFiles.deleteTree(scratch);
+    }
+  }
+
+  /* A bucket cannot rename, so the backup is written under its own name while it is retired. */
+  private Path upload(ObjectStorage bucket, Path local) throws IOException {
+    Path backup = folder.resolve(String.valueOf(local.getFileName()));
+    try (StoredRecords records = StoredRecords.openDatabase(local.resolve(BackupNote.STORE))) {
+      HistoryName history = inspect(records);
+      bucket.deleteUnfinished(folder);
+      if (CheckpointExport.copies(folder).contains(backup)) {
+        if (sound(backup).isPresent()) {
+          return backup;
+        }
+        bucket.retire(backup);
+        bucket.deleteUnfinished(folder);
+      }
+      Map<String, Path> tables = CheckpointExport.newestTables(folder);
+      bucket.retire(backup);
+      for (CheckpointExport.Listed file : CheckpointExport.listed(local)) {
+        if (cancel.isCancelled()) {
+          throw new CancelledException("a backup was broken off");
+        }
+        Path same = tables.get(file.sha256());
+        Path target = backup.resolve(file.path());
+        if (!file.path().equals(BackupNote.FILE)
+            && (same == null || !bucket.share(same, target, file.bytes(), file.sha256()))) {
+          bucket.upload(local.resolve(file.path()), target, file.sha256(), cancel);
+        }
+      }
+      byte[] note = addBlobs(records, history, backup);
+      bucket.replace(backup.resolve(BackupNote.FILE), note);
+      bucket.replace(
+          CheckpointExport.manifest(backup),
+          CheckpointExport.manifestWith(local, BackupNote.FILE, note));
+      bucket.publish(backup);
+      return backup;
+    }
+  }
+
   @Override
   public byte[] about(Path database) throws IOException {
     try (StoredRecords records = StoredRecords.openDatabase(database)) {
-      verifyTables(records);
-      byte[] timestamps = records.get(StoreKeys.timestamps());
-      timestamp = timestamps == null ? 0 : StoreRecords.decodeTimestamps(timestamps).lastCommitTs();
-      byte[] applied = records.get(StoreKeys.applied());
-      LogPosition position =
-          applied == null ? LogPosition.NONE : StoreRecords.decodePosition(applied);
-      Lineage lineage = BackupNote.lineage(records);
-      FolderOwner.checkHistory(new RestorePlan(folder), lineage, new Commit(timestamp, position));
-      lost =
-          BackupBlobs.add(
-              BackupBlobs.wanted(records),
-              part -> checkpoint.open(BackupBlobs.path(part)),
-              folder,
-              BackupBlobs.directory(Objects.requireNonNull(database.getParent())),
-              cancel,
-              ticker);
-      List<byte[]> keys =
-          lost.isEmpty()
-              ? List.of()
-              : BlobReads.keys(
-                  (range, visitor) -> records.forEachState(range, visitor::accept), lost);
-      return BackupNote.encode(timestamp, HistoryName.of(lineage), lost, keys);
+      return addBlobs(records, inspect(records), Objects.requireNonNull(database.getParent()));
     }
+  }
+
+  /* The history is read from the copy: the replica may be remote, and of an older release. */
+  private HistoryName inspect(StoredRecords records) throws IOException {
+    verifyTables(records);
+    byte[] timestamps = records.get(StoreKeys.timestamps());
+    timestamp = timestamps == null ? 0 : StoreRecords.decodeTimestamps(timestamps).lastCommitTs();
+    byte[] applied = records.get(StoreKeys.applied());
+    LogPosition position =
+        applied == null ? LogPosition.NONE : StoreRecords.decodePosition(applied);
+    Lineage lineage = BackupNote.lineage(records);
+    FolderOwner.checkHistory(new RestorePlan(folder), lineage, new Commit(timestamp, position));
+    return HistoryName.of(lineage);
+  }
+
+  /* Returns the note of the backup. */
+  private byte[] addBlobs(StoredRecords records, HistoryName history, Path backup)
+      throws IOException {
+    Set<Blob> wanted = BackupBlobs.wanted(records);
+    lost =
+        BackupBlobs.add(
+            wanted,
+            part -> checkpoint.open(BackupBlobs.path(part)),
+            new BlobIndex(folder),
+            BackupBlobs.directory(backup),
+            cancel,
+            ticker);
+    List<byte[]> keys =
+        lost.isEmpty()
+            ? List.of()
+            : BlobReads.keys(
+                (range, visitor) -> records.forEachState(range, visitor::accept), lost);
+    return BackupNote.encode(timestamp, history, wanted.size() - lost.size(), lost, keys);
   }
 
   /* A file may have been damaged before its checkpoint hashed it. */
@@ -103,16 +172,20 @@ final class BackupWriter implements CheckpointExport.Note {
 
   @Override
   public boolean keeps(Path existing) throws IOException {
+    return sound(existing).filter(note -> note.lostParts().size() <= lost.size()).isPresent();
+  }
+
+  private Optional<BackupNote> sound(Path existing) throws IOException {
     try {
       BackupNote note = BackupNote.read(existing);
       if (note.timestamp() != timestamp) {
         throw new IOException(existing + " is a backup of another group, and is not overwritten");
       }
       note.verify();
-      return note.lostParts().size() <= lost.size();
+      return Optional.of(note);
     } catch (StoreCorruptException e) {
       LOG.warn("a new backup replaces a damaged one of the same state: {}", e.getMessage());
-      return false;
+      return Optional.empty();
     }
   }
 }

@@ -101,7 +101,7 @@ public final class Backups implements Archivable, AutoCloseable {
       Path folder, Duration every, Runnable check, Consumer<Instant> whenKept) {
     ArgumentChecks.notNull(folder, "folder");
     checkInterval(every);
-    FolderOwner.checkKind(folder, false);
+    FolderOwner.checkKindOnDisk(folder, false);
     expect();
     LogArchiver kept =
         new LogArchiver(replica, source, folder, every, check, whenKept, open::remove, scheduler);

@@ -36,6 +36,13 @@ final class FolderOwner {
     }
   }
 
+  /** As {@link #checkKind}, but leaves a bucket to the archiver's thread: it may not answer. */
+  static void checkKindOnDisk(Path folder, boolean ofAll) {
+    if (!BackupStorage.isBucket(folder)) {
+      checkKind(folder, ofAll);
+    }
+  }
+
   /**
    * Refuses a group that does not continue the newest history of a folder.
    *

@@ -13,7 +13,6 @@ import io.kvorum.raft.backup.BackupReport;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.ArgumentChecks;
-import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.check.StoreCheck;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,9 +69,7 @@ public final class Folders {
 
   public static StoreCheck.Report check(Path backup) {
     ArgumentChecks.notNull(backup, "backup");
-    BackupNote note = BackupNote.read(backup);
-    note.verify();
-    return StoreCheck.checkDatabase(note.database());
+    return BackupNote.read(backup).check();
   }
 
   public static List<Path> prune(Path folder, int keep, Duration olderThan, Ticker ticker) {
@@ -99,11 +96,11 @@ public final class Folders {
   }
 
   /** Keeps other writers out of a folder; waits a while for an active writer. */
-  static DirectoryLock awaitLock(Path folder, Ticker ticker) throws IOException {
+  static BackupStorage.Lock awaitLock(Path folder, Ticker ticker) throws IOException {
     Deadline deadline = ticker.deadline(LOCK_TIMEOUT);
     while (true) {
       try {
-        return DirectoryLock.take(folder);
+        return BackupStorage.of(folder).lock(folder);
       } catch (StoreLockedException e) {
         if (deadline.hasPassed()) {
           throw e;

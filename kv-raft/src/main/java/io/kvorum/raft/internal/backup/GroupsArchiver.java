@@ -83,6 +83,7 @@ public final class GroupsArchiver extends GroupsBackup {
   // Confined to one thread.
   private Map<String, Archivable> sources = Map.of(); // the first group has the empty name
   private SortedSet<String> omitted = new TreeSet<>();
+  private boolean isKindChecked;
 
   private volatile @Nullable Instant reached;
   private volatile @Nullable KvException problem;
@@ -114,7 +115,7 @@ public final class GroupsArchiver extends GroupsBackup {
       Duration every,
       Consumer<GroupsArchiver> whenClosed,
       Scheduler scheduler) {
-    FolderOwner.checkKind(folder, true);
+    FolderOwner.checkKindOnDisk(folder, true);
     groups.first().expect();
     GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, whenClosed, scheduler);
     backup.thread.start();
@@ -207,6 +208,10 @@ public final class GroupsArchiver extends GroupsBackup {
 
   /* A group that has received keys since the last pass must be archived before the moment. */
   private Instant follow() throws IOException {
+    if (!isKindChecked) {
+      FolderOwner.checkKind(folder, true);
+      isKindChecked = true;
+    }
     while (true) {
       Map<String, Archivable> next = new HashMap<>(groups.sources());
       next.put("", groups.first());

@@ -10,13 +10,13 @@ import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -31,16 +31,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariants: (1) the noted end is never beyond the durable entries. (2) Only bytes behind both
  * the noted end and the last whole entry are cut off. (3) Below feature level 3, each file that is
- * begun has version 1.
+ * begun has version 1. (4) In a bucket, a file begins wherever an earlier writer may have been
+ * about to begin one: where that writer's files end, and at each backup. Its delayed request then
+ * fails, or is replaced; an empty file in the middle of a longer one would hide the rest of that.
  */
 final class KeptLog implements AutoCloseable {
 
-  private static final long FILE_BYTES = 64L << 20;
   private static final int FILES_PER_LOOK = 50;
+  private static final int OBJECTS_PER_LOOK = 5;
 
   private final Path folder;
   private final List<LogRun> earlier;
   private final List<Path> listing;
+  private final boolean isInBucket;
+  private final Set<LogPosition> fileBegins = new HashSet<>();
+  private final BlobIndex blobs;
   private final Ticker ticker;
 
   /**
@@ -84,14 +89,19 @@ final class KeptLog implements AutoCloseable {
                             backup -> Positions.leadsTo(backup.position(), old.end().position())))
             .toList();
     this.listing = CheckpointExport.copies(folder);
+    this.isInBucket = BackupStorage.isBucket(folder);
+    this.blobs = new BlobIndex(folder);
+    if (isInBucket) {
+      plan.backups().forEach(backup -> fileBegins.add(backup.position()));
+    }
     if (tip != null) {
-      DurableFiles.sync(tip.file().path()); // its writer may have been killed
+      BackupStorage.of(folder).sync(tip.file().path()); // its writer may have been killed
     }
     if (!plan.runs().contains(run)) {
       note(folder, earlier, run);
     }
     this.writer =
-        tip != null && tip.end().version() >= version()
+        tip != null && !isInBucket && tip.end().version() >= version()
             ? new LogFile.Writer(tip.file(), tip.end().version(), tip.end().bytes())
             : LogFile.at(folder, last).create(version());
   }
@@ -188,7 +198,8 @@ final class KeptLog implements AutoCloseable {
 
   /** A file that the newest state needs and that is gone. Each call checks the next few files. */
   Optional<Path> lostFile() {
-    for (int i = Math.min(needed.size(), FILES_PER_LOOK); i > 0; i--) {
+    int most = isInBucket ? OBJECTS_PER_LOOK : FILES_PER_LOOK;
+    for (int i = Math.min(needed.size(), most); i > 0; i--) {
       Path file = needed.remove();
       needed.add(file);
       if (!Files.exists(file)) {
@@ -201,15 +212,16 @@ final class KeptLog implements AutoCloseable {
   /** Adds the next entry with its blobs; false, without the entry, if a blob is on no replica. */
   boolean add(LogReplay.Entry entry, BackupBlobs.Source parts, Cancellation cancel)
       throws IOException {
-    if (writer.bytes() >= FILE_BYTES) {
+    if (writer.isFull() || (fileBegins.contains(last) && !writer.file().begin().equals(last))) {
       beginFile();
     }
     Path directory = BackupBlobs.directory(writer.file());
     Set<Blob> wanted = BackupBlobs.wanted(entry);
-    if (!BackupBlobs.add(wanted, parts, folder, directory, cancel, ticker).isEmpty()) {
+    if (!BackupBlobs.add(wanted, parts, blobs, directory, cancel, ticker).isEmpty()) {
       return false;
     }
     needed.addAll(files(writer.file(), wanted));
+    wanted.forEach(blob -> blobs.add(blob, directory));
     writer.add(entry);
     last = entry.position();
     return true;

@@ -9,14 +9,14 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Worker;
-import io.kvorum.store.DirectoryLock;
-import io.kvorum.store.DurableFiles;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,8 +35,14 @@ public final class LogArchiver extends ContinuousBackup {
   private static final Logger LOG = LoggerFactory.getLogger(LogArchiver.class);
 
   private static final Duration HUNG = Duration.ofMinutes(10);
+  private static final Duration SILENT = Duration.ofSeconds(5);
+  private static final int CLOSE_SECONDS = 30;
   private static final long ROUND_MILLIS = 500;
   private static final long AGAIN_MILLIS = 5_000;
+
+  // Each request to a bucket costs money.
+  private static final long BUCKET_ROUND_MILLIS = 1_000;
+  private static final long BUCKET_LOOK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final String replica;
   private final LogSource source;
@@ -55,7 +61,8 @@ public final class LogArchiver extends ContinuousBackup {
   private volatile boolean isAbandoned;
 
   // Confined to the archiver's thread.
-  private @Nullable DirectoryLock lock;
+  private BackupStorage.@Nullable Lock lock;
+  private long lookedNanos;
   private @Nullable KeptLog log;
   private LogSource.@Nullable Hold held;
 
@@ -83,7 +90,7 @@ public final class LogArchiver extends ContinuousBackup {
   /** Begins to archive a group of other nodes, as one of all groups. */
   public static LogArchiver ofRemote(
       String node, LogSource source, Path folder, Duration every, Scheduler scheduler) {
-    FolderOwner.checkKind(folder, false);
+    FolderOwner.checkKindOnDisk(folder, false);
     LogArchiver kept =
         new LogArchiver(node, source, folder, every, () -> {}, time -> {}, one -> {}, scheduler);
     kept.start();
@@ -138,7 +145,7 @@ public final class LogArchiver extends ContinuousBackup {
 
   private void run() {
     while (!isClosed()) {
-      long pause = ROUND_MILLIS;
+      long pause = BackupStorage.isBucket(folder) ? BUCKET_ROUND_MILLIS : ROUND_MILLIS;
       try {
         follow();
         if (problem != null) {
@@ -186,7 +193,9 @@ public final class LogArchiver extends ContinuousBackup {
         current = beginAnew();
       }
     }
-    checkInPlace(current);
+    if (!BackupStorage.isBucket(folder)) {
+      checkInPlace(current); // a write to a bucket is conditional instead
+    }
     HistoryName history = HistoryName.of(source.lineage()); // a remote log finds a fork by this
     if (current.last().index() == applied.position().index()) {
       current.commit(applied.timestamp(), history);
@@ -204,10 +213,14 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   private boolean isKept(LogReplay.Entry entry, KeptLog current) throws IOException {
+    return current.add(entry, this::blob, stepping(() -> isAbandoned));
+  }
+
+  private InputStream blob(Blob blob) {
     try {
-      return current.add(entry, source::open, stepping(() -> isAbandoned));
+      return source.open(blob);
     } catch (UnavailableException e) {
-      return false; // the store may no longer refer to the blob
+      return InputStream.nullInputStream(); // the store may no longer refer to the blob
     }
   }
 
@@ -229,7 +242,14 @@ public final class LogArchiver extends ContinuousBackup {
   private KeptLog open() throws IOException {
     progress.step();
     KeptLog current = log;
+    if (lock != null) {
+      lock.check();
+    }
     if (current != null) {
+      if (BackupStorage.isBucket(folder) && scheduler.nanos() - lookedNanos < BUCKET_LOOK_NANOS) {
+        return current;
+      }
+      lookedNanos = scheduler.nanos();
       checkInPlace(current);
       if (!current.hasOtherBackups()) {
         Optional<Path> lost = current.lostFile();
@@ -242,8 +262,11 @@ public final class LogArchiver extends ContinuousBackup {
       closeLog();
     }
     if (lock == null) {
-      DurableFiles.create(LogFile.directory(folder));
-      lock = DirectoryLock.take(LogFile.directory(folder));
+      FolderOwner.checkKind(folder, false);
+      BackupStorage storage = BackupStorage.of(folder);
+      storage.create(LogFile.directory(folder));
+      lock = storage.lock(LogFile.directory(folder));
+      lookedNanos = scheduler.nanos();
     }
     if (held == null) {
       held = source.hold(); // before checking how far the log reaches
@@ -331,7 +354,7 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   private void letGo() {
-    try (DirectoryLock folderLock = lock;
+    try (BackupStorage.Lock folderLock = lock;
         KeptLog writer = log;
         LogSource.Hold checkpoint = held) {
       // Closed in turn.
@@ -343,6 +366,16 @@ public final class LogArchiver extends ContinuousBackup {
     held = null;
   }
 
+  private void closeWhileBucketAnswers() {
+    worker.stop();
+    for (int second = 0; second < CLOSE_SECONDS; second++) {
+      if (worker.awaitEnd(1, TimeUnit.SECONDS)
+          || progress.stall(SILENT).or(() -> regular.progress().stall(SILENT)).isPresent()) {
+        return;
+      }
+    }
+  }
+
   /** Asks the archiver to end soon; {@link #close} waits for the end. */
   void stop() {
     worker.stop();
@@ -350,7 +383,11 @@ public final class LogArchiver extends ContinuousBackup {
 
   @Override
   public void close() {
-    worker.close();
+    if (BackupStorage.isBucket(folder)) {
+      closeWhileBucketAnswers();
+    } else {
+      worker.close();
+    }
     isAbandoned = true;
     whenClosed.accept(this);
   }

@@ -10,22 +10,16 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A file with committed entries of the log. The package specifies its bytes.
@@ -38,6 +32,8 @@ record LogFile(Path path, LogPosition begin) {
 
   /** The only version that release 0.2 reads. */
   static final int FIRST_VERSION = 1;
+
+  static final Comparator<LogFile> ORDER = Comparator.comparing(LogFile::begin, Positions.ORDER);
 
   private static final Pattern NAME = Pattern.compile("log-(\\d{1,18})_(-1|\\d{1,18})");
   private static final int VERSION_AT = 6;
@@ -66,7 +62,7 @@ record LogFile(Path path, LogPosition begin) {
         files.add(new LogFile(file, new LogPosition(term, Long.parseLong(name.group(2)))));
       }
     }
-    files.sort(Comparator.comparing(LogFile::begin, Positions.ORDER));
+    files.sort(ORDER);
     return files;
   }
 
@@ -177,9 +173,16 @@ record LogFile(Path path, LogPosition begin) {
     if (Files.exists(path) && !read((file, entry) -> true).last().equals(begin)) {
       throw new IOException(path + " holds other commits, and is not overwritten");
     }
-    DurableFiles.write(path, head(version));
-    DurableFiles.sync(path.resolveSibling("."));
-    return new Writer(this, version, HEAD_BYTES);
+    Writer writer = new Writer(this, version, 0);
+    try {
+      writer.append(head(version));
+      writer.sync();
+      BackupStorage.of(path).sync(path.resolveSibling("."));
+      return writer;
+    } catch (IOException | RuntimeException e) {
+      writer.close();
+      throw e;
+    }
   }
 
   /** Appends entries. One thread. */
@@ -187,23 +190,15 @@ record LogFile(Path path, LogPosition begin) {
 
     private final LogFile file;
     private final int version;
-    private final @Nullable Object identity;
-    private final FileChannel channel;
+    private final BackupStorage.Appender end;
     private long bytes;
 
     /** Continues after the last whole entry, which ends at this offset, and cuts off the rest. */
-    Writer(LogFile file, int version, long end) throws IOException {
+    Writer(LogFile file, int version, long bytes) throws IOException {
       this.file = file;
       this.version = version;
-      this.identity = Files.readAttributes(file.path(), BasicFileAttributes.class).fileKey();
-      this.bytes = end;
-      this.channel = FileChannel.open(file.path(), StandardOpenOption.WRITE);
-      try {
-        channel.truncate(end).position(end);
-      } catch (IOException | RuntimeException e) {
-        channel.close();
-        throw e;
-      }
+      this.bytes = bytes;
+      this.end = BackupStorage.of(file.path()).append(file.path(), bytes);
     }
 
     void add(LogReplay.Entry entry) throws IOException {
@@ -218,10 +213,14 @@ record LogFile(Path path, LogPosition begin) {
       if (version > FIRST_VERSION) {
         start.putInt(crc(start.duplicate().flip()));
       }
-      start.flip();
-      while (crc.hasRemaining()) {
-        bytes += channel.write(new ByteBuffer[] {start, content, crc});
+      append(start.flip(), content, crc);
+    }
+
+    private void append(ByteBuffer... buffers) throws IOException {
+      for (ByteBuffer buffer : buffers) {
+        bytes += buffer.remaining();
       }
+      end.add(buffers);
     }
 
     LogFile file() {
@@ -239,22 +238,22 @@ record LogFile(Path path, LogPosition begin) {
 
     /** Whether the path still leads to the file that is written, with all of its bytes. */
     boolean isInPlace() throws IOException {
-      try {
-        BasicFileAttributes now = Files.readAttributes(file.path(), BasicFileAttributes.class);
-        return Objects.equals(now.fileKey(), identity) && now.size() == bytes;
-      } catch (NoSuchFileException e) {
-        return false;
-      }
+      return end.isInPlace();
+    }
+
+    /** Whether the next entry should begin a new file. */
+    boolean isFull() {
+      return end.isFull();
     }
 
     /** Makes the added entries durable. */
     void sync() throws IOException {
-      channel.force(false);
+      end.sync();
     }
 
     @Override
     public void close() throws IOException {
-      channel.close();
+      end.close();
     }
   }
 }

@@ -7,16 +7,14 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -148,19 +146,16 @@ final class Moments {
   /** Adds a moment, durably on return. */
   static void add(Path folder, Moment moment, SortedSet<String> omitted, Ticker ticker)
       throws IOException {
-    try (DirectoryLock lock = Folders.awaitLock(folder, ticker)) {
+    try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       refuseLaterFormat(folder);
       long end = wholeBytes(file(folder));
       ByteBuffer rest = ByteBuffer.wrap(((end == 0 ? HEAD : "") + line(moment)).getBytes(US_ASCII));
-      try (FileChannel channel =
-          FileChannel.open(file(folder), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-        channel.truncate(end).position(end);
-        while (rest.hasRemaining()) {
-          int unused = channel.write(rest);
-        }
-        channel.force(true);
+      BackupStorage storage = BackupStorage.of(folder);
+      try (BackupStorage.Appender file = storage.append(file(folder), end)) {
+        file.add(rest);
+        file.sync();
       }
-      DurableFiles.sync(folder);
+      storage.sync(folder);
       note(folder).write(List.of(moment.ts() + " " + String.join(",", omitted)));
     }
   }
@@ -178,7 +173,7 @@ final class Moments {
     if (!Files.exists(file)) {
       return 0;
     }
-    try (FileChannel channel = FileChannel.open(file)) {
+    try (SeekableByteChannel channel = Files.newByteChannel(file)) {
       InputStream in = Channels.newInputStream(channel);
       for (long end = channel.size(); end > 0; end -= STEP_BYTES) {
         long start = Math.max(0, end - STEP_BYTES);
@@ -194,11 +189,11 @@ final class Moments {
 
   /** Keeps only some of the moments, durably on return. */
   static void retain(Path folder, Predicate<Moment> stays, Ticker ticker) throws IOException {
-    try (DirectoryLock lock = Folders.awaitLock(folder, ticker)) {
+    try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
       String lines =
           new Moments(folder)
               .all.stream().filter(stays).map(Moments::line).collect(Collectors.joining());
-      DurableFiles.replace(file(folder), (HEAD + lines).getBytes(US_ASCII));
+      BackupStorage.of(folder).replace(file(folder), (HEAD + lines).getBytes(US_ASCII));
     }
   }
 

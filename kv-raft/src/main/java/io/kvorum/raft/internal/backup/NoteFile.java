@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
-import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +47,8 @@ record NoteFile(Path path, String head) {
   void write(List<String> lines) throws IOException {
     StringBuilder body = new StringBuilder(head).append('\n');
     lines.forEach(line -> body.append(line).append('\n'));
-    DurableFiles.replace(path, (body + checksum(body.toString()) + "\n").getBytes(ISO_8859_1));
+    BackupStorage.of(path)
+        .replace(path, (body + checksum(body.toString()) + "\n").getBytes(ISO_8859_1));
   }
 
   /** Splits a line at its first spaces; the last word is the rest of it. */

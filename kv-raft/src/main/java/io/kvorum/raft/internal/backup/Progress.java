@@ -50,7 +50,9 @@ final class Progress {
                     + folder
                     + " has made no progress for "
                     + limit.toSeconds()
-                    + " s; its disk may hang",
+                    + (BackupStorage.isBucket(folder)
+                        ? " s; its server may hang"
+                        : " s; its disk may hang"),
                 null))
         : Optional.empty();
   }

@@ -5,10 +5,7 @@ import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.internal.runtime.Ticker;
-import io.kvorum.store.DirectoryLock;
-import io.kvorum.store.DurableFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,8 +62,8 @@ final class Pruning {
    * backups.
    */
   static List<Path> ofGroup(Path folder, int keep, long since, Ticker ticker) throws IOException {
-    try (DirectoryLock lock = Folders.awaitLock(folder, ticker)) {
-      CheckpointExport.deleteUnfinished(folder);
+    try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
+      BackupStorage.of(folder).deleteUnfinished(folder);
       RestorePlan plan = new RestorePlan(folder);
       List<BackupNote> backups = plan.backups();
       int first =
@@ -82,20 +79,21 @@ final class Pruning {
   private static List<Path> deleteBefore(RestorePlan plan, List<BackupNote> kept)
       throws IOException {
     LogPosition oldest = kept.stream().map(BackupNote::position).min(Positions.ORDER).orElseThrow();
+    BackupStorage storage = BackupStorage.of(plan.folder());
     List<Path> deleted = new ArrayList<>();
     for (Path backup : CheckpointExport.copies(plan.folder())) {
       if (Positions.ORDER.compare(CheckpointExport.position(backup).orElseThrow(), oldest) < 0) {
-        CheckpointExport.retire(backup);
+        storage.retire(backup);
         deleted.add(backup);
       }
     }
-    CheckpointExport.deleteUnfinished(plan.folder());
+    storage.deleteUnfinished(plan.folder());
     Set<LogFile> needed = new HashSet<>();
     kept.forEach(backup -> plan.fileAfter(backup.position()).ifPresent(needed::add));
     for (LogFile file : plan.files()) {
       if (Positions.ORDER.compare(file.begin(), oldest) < 0 && !needed.contains(file)) {
-        DurableFiles.deleteTree(BackupBlobs.directory(file));
-        Files.delete(file.path());
+        storage.delete(BackupBlobs.directory(file));
+        storage.delete(file.path());
       }
     }
     return deleted;

@@ -64,8 +64,10 @@ public final class Restore {
       fromFolder(store, parts, source, upTo, false, scratch);
     } else if (Files.isDirectory(source)) {
       BackupNote backup = BackupNote.read(source);
-      backup.verifyStore();
-      install(store, backup, scratch);
+      try (Scratch copy = new Scratch(scratch)) {
+        backup.copyStore(scratch);
+        store.installCheckpoint(scratch);
+      }
       fillParts(store, parts, source, backup);
     } else {
       stream(store, parts, source);
@@ -111,22 +113,17 @@ public final class Restore {
     return own;
   }
 
-  /* The store links the table files that it installs. Damage to these files must not reach the
-   * backup. */
-  private static void install(CheckpointableStore store, BackupNote backup, Path scratch) {
-    try {
-      Files.createDirectory(scratch);
+  /* The store links the table files that it installs, so it gets copies: damage to its files must
+   * not reach the backup. */
+  private record Scratch(Path directory) implements AutoCloseable {
+
+    @Override
+    public void close() {
       try {
-        for (Path file : DurableFiles.list(backup.database())) {
-          Files.copy(file, scratch.resolve(file.getFileName().toString()));
-        }
-        store.installCheckpoint(scratch);
-      } finally {
-        DurableFiles.deleteTree(scratch);
+        DurableFiles.deleteTree(directory);
+      } catch (IOException e) {
+        throw new StoreFailedException(directory + " was not deleted: " + DiskError.reason(e), e);
       }
-    } catch (IOException e) {
-      throw new StoreFailedException(
-          "the backup was not copied to " + scratch + ": " + DiskError.reason(e), e);
     }
   }
 
@@ -139,8 +136,11 @@ public final class Restore {
       Path scratch) {
     try {
       RestorePlan plan = new RestorePlan(folder);
-      BackupNote base = plan.base(upTo, BackupNote::verifyStore).orElseThrow(() -> noBase(plan));
-      install(store, base, scratch);
+      BackupNote base;
+      try (Scratch copy = new Scratch(scratch)) {
+        base = plan.base(upTo, backup -> backup.copyStore(scratch)).orElseThrow(() -> noBase(plan));
+        store.installCheckpoint(scratch);
+      }
       RestorePlan.Walk walk;
       try (LogReplay replay = new LogReplay(store, upTo)) {
         walk = plan.walk(base, (file, entry) -> replay.add(entry));
@@ -200,15 +200,16 @@ public final class Restore {
     long unused = BlobReads.visit(store, wanted::add);
     Set<Blob> lost = new HashSet<>();
     try {
-      List<Path> directories = BackupBlobs.in(source);
+      BlobIndex index = new BlobIndex(source);
       for (Blob part : wanted) {
+        List<Path> directories = index.directories(part);
         Optional<byte[]> content = BackupBlobs.find(part, directories);
         if (content.isPresent()) {
           parts.store(part, ByteBuffer.wrap(content.get()));
         } else if (base.lostParts().contains(part.sha256())) {
           lost.add(part);
         } else {
-          throw BackupBlobs.missing(part, directories);
+          throw BackupBlobs.missing(part, directories.isEmpty() ? List.of(source) : directories);
         }
       }
     } catch (IOException e) {

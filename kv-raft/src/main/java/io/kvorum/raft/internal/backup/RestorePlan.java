@@ -12,6 +12,7 @@ import io.kvorum.fsm.wire.Request;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -109,9 +110,13 @@ final class RestorePlan {
 
   /** The only file in which the entry after a position can be. */
   Optional<LogFile> fileAfter(LogPosition position) {
-    return files.stream()
-        .filter(file -> Positions.leadsTo(file.begin(), position))
-        .reduce((earlier, later) -> later);
+    int found = Collections.binarySearch(files, LogFile.at(folder, position), LogFile.ORDER);
+    for (int i = found < 0 ? -found - 2 : found; i >= 0; i--) {
+      if (Positions.leadsTo(files.get(i).begin(), position)) {
+        return Optional.of(files.get(i));
+      }
+    }
+    return Optional.empty();
   }
 
   /** Visits the archived entries after a backup, until they end or the visitor refuses one. */

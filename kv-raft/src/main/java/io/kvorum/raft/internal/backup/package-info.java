@@ -17,12 +17,15 @@
  *   unfinished-.../            being written, or left by a crash; the next backup deletes it
  * </pre>
  *
+ * <p>A folder lies on a disk or in a bucket, see {@link
+ * io.kvorum.raft.internal.backup.BackupStorage}.
+ *
  * <p>The notes (metadata files) are ASCII, with decimal numbers. A reader skips lines of {@code
- * BACKUP} that it does not know; 0.2 writes only the first two.
+ * BACKUP} that it does not know; 0.2 writes only the first two, and 0.3 no count of parts.
  *
  * <pre>
  *   BACKUP   := "kvorum-backup 1\n" "commit " timestamp "\n" "history " history "\n"
- *               { "lost-part " sha256 "\n" } { "lost-key " hex "\n" }
+ *               "parts " count "\n" { "lost-part " sha256 "\n" } { "lost-key " hex "\n" }
  *   END      := "kvorum-end 1\n" { run "\n" } checksum "\n"
  *   run      := term " " index " " term " " index " " timestamp " " history
  *   history  := uuid " " uuid " " timestamp

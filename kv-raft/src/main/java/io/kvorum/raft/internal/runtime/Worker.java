@@ -44,17 +44,22 @@ public final class Worker implements AutoCloseable {
     stopping.countDown();
   }
 
+  /** Waits up to the given time for the end of the loop; true once it has ended. */
+  public boolean awaitEnd(long time, TimeUnit unit) {
+    try {
+      unit.timedJoin(thread, time);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return !thread.isAlive();
+  }
+
   /** Asks the loop to stop, and waits up to 30 s for its end. The loop itself does not wait. */
   @Override
   public void close() {
     stop();
-    if (thread == Thread.currentThread()) {
-      return;
-    }
-    try {
-      thread.join(TimeUnit.SECONDS.toMillis(CLOSE_SECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    if (thread != Thread.currentThread()) {
+      boolean unused = awaitEnd(CLOSE_SECONDS, TimeUnit.SECONDS);
     }
   }
 }

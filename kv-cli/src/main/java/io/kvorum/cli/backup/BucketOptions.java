@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.cli.backup;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.cli.entries.InvalidInputException;
+import io.kvorum.s3.S3Folder;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of each command that takes {@code s3://BUCKET/PREFIX} in place of a folder. */
+public final class BucketOptions {
+
+  @Option(
+      names = "--s3-endpoint",
+      paramLabel = "URL",
+      description = "the server of an s3:// folder (default: AWS_ENDPOINT_URL, or Amazon's)")
+  private @Nullable String endpoint;
+
+  @Option(
+      names = "--s3-region",
+      paramLabel = "NAME",
+      description = "the region of its bucket (default: AWS_REGION, or as the AWS SDK finds it)")
+  private @Nullable String region;
+
+  @Option(
+      names = "--s3-access-key",
+      paramLabel = "ID",
+      description = "its access key (default: AWS_ACCESS_KEY_ID, or as the AWS SDK finds it)")
+  private @Nullable String accessKey;
+
+  @Option(
+      names = "--s3-secret-key-file",
+      paramLabel = "FILE",
+      description = "a file with the secret key that belongs to --s3-access-key")
+  private @Nullable Path secretKeyFile;
+
+  /** Gives a command the folder that the user has typed, and returns its exit code. */
+  public int in(String folder, ToIntFunction<Path> command) {
+    if (!folder.regionMatches(true, 0, "s3:", 0, 3)) {
+      if (endpoint != null || region != null || accessKey != null || secretKeyFile != null) {
+        throw new InvalidInputException("the options --s3-* are for a folder s3://BUCKET/PREFIX");
+      }
+      return command.applyAsInt(onDisk(folder));
+    }
+    try (S3Folder bucket = open(folder)) {
+      return command.applyAsInt(bucket.path());
+    }
+  }
+
+  private static Path onDisk(String folder) {
+    try {
+      return Path.of(folder);
+    } catch (InvalidPathException e) {
+      throw new InvalidInputException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private S3Folder open(String url) {
+    if ((accessKey == null) != (secretKeyFile == null)) {
+      throw new InvalidInputException("--s3-access-key and --s3-secret-key-file go together");
+    }
+    try {
+      S3Folder.Builder builder = S3Folder.builder(url);
+      if (endpoint != null) {
+        builder.endpoint(endpoint);
+      }
+      if (region != null) {
+        builder.region(region);
+      }
+      if (accessKey != null && secretKeyFile != null) {
+        builder.keys(accessKey, Files.readString(secretKeyFile, StandardCharsets.ISO_8859_1));
+      }
+      return builder.open();
+    } catch (IOException e) {
+      // Without the name of the file: the key itself may have been typed there.
+      throw new InvalidInputException("--s3-secret-key-file names no file that can be read");
+    } catch (InvalidArgumentException e) {
+      throw new InvalidInputException(String.valueOf(e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/**
+ * Changes a folder of backups, on a disk or in a bucket. Readers use {@link java.nio.file.Files}
+ * for both. A caller holds a {@link #lock} while it changes anything, and a change is durable on
+ * return unless its method says otherwise. Thread-safe.
+ */
+public interface BackupStorage {
+
+  /** The storage in which a path lies. */
+  static BackupStorage of(Path path) {
+    return path.getFileSystem() instanceof ObjectStorage bucket ? bucket : new DiskStorage();
+  }
+
+  /** Whether a path lies in a bucket. Asks no server. */
+  static boolean isBucket(Path path) {
+    return path.getFileSystem() instanceof ObjectStorage;
+  }
+
+  /** Keeps other writers out of a directory until it is closed. */
+  interface Lock extends Closeable {
+
+    /** Throws StoreLockedException if the lock has passed to another writer. */
+    default void check() throws IOException {}
+  }
+
+  /** The end of a file. One thread. */
+  interface Appender extends Closeable {
+
+    /** Adds the remaining bytes of the buffers; not yet durable. */
+    void add(ByteBuffer... buffers) throws IOException;
+
+    void sync() throws IOException;
+
+    /** Whether further bytes should go into a new file. */
+    boolean isFull();
+
+    /** Whether the path still leads to this file, with all bytes that were written. */
+    boolean isInPlace() throws IOException;
+  }
+
+  /**
+   * Locks a directory that was {@link #create created}.
+   *
+   * @throws io.kvorum.api.StoreLockedException if another writer has the lock
+   */
+  Lock lock(Path directory) throws IOException;
+
+  /** Makes a directory and its parents, if they are missing. */
+  void create(Path directory) throws IOException;
+
+  /** Makes the content of a file durable, or the names in a directory. */
+  void sync(Path path) throws IOException;
+
+  /** Writes a file in place of any old one, as a whole or not at all. */
+  void replace(Path file, byte[] content) throws IOException;
+
+  /** Continues a file after its first bytes, and cuts off the rest. Makes a missing file. */
+  Appender append(Path file, long keptBytes) throws IOException;
+
+  /** Whether a file is there with this content. */
+  boolean holds(Path file, long bytes, String sha256) throws IOException;
+
+  /**
+   * Gives a file a second name without sending its bytes; not yet durable.
+   *
+   * @return false if the storage does not hold the file with this content, or cannot share it
+   */
+  boolean share(Path file, Path copy, long bytes, String sha256) throws IOException;
+
+  /** Deletes a file, or a directory with all it holds. */
+  void delete(Path path) throws IOException;
+
+  /** Takes a backup out of its folder at once; {@link #deleteUnfinished} deletes its files. */
+  void retire(Path backup) throws IOException;
+
+  /** Deletes retired backups, and backups whose writers were stopped. */
+  void deleteUnfinished(Path folder) throws IOException;
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The directories in which a backup or a folder has each blob. They are listed once, at the first
+ * question, so a file may be gone since. One thread.
+ */
+final class BlobIndex {
+
+  private final Path folder;
+  private @Nullable Map<String, List<Path>> directories; // by hash
+
+  BlobIndex(Path folder) {
+    this.folder = folder;
+  }
+
+  List<Path> directories(Blob blob) throws IOException {
+    if (directories == null) {
+      Map<String, List<Path>> listed = new HashMap<>();
+      for (Path file : files()) {
+        listed
+            .computeIfAbsent(String.valueOf(file.getFileName()), any -> new ArrayList<>(1))
+            .add(Objects.requireNonNull(file.getParent()));
+      }
+      directories = listed;
+    }
+    return directories.getOrDefault(blob.sha256(), List.of());
+  }
+
+  /** Notes a new copy of a blob, which is then the only one that is offered. */
+  void add(Blob blob, Path directory) {
+    if (directories != null) {
+      directories.put(blob.sha256(), List.of(directory));
+    }
+  }
+
+  private List<Path> files() throws IOException {
+    if (BackupStorage.of(folder) instanceof ObjectStorage bucket) {
+      return bucket.files(folder); // one listing, not one for each log file
+    }
+    List<Path> files = new ArrayList<>();
+    for (Path directory : BackupBlobs.in(folder)) {
+      files.addAll(DurableFiles.list(directory));
+    }
+    return files;
+  }
+}

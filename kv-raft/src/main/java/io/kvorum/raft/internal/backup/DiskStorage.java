@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.fsm.checkpoint.CheckpointExport;
+import io.kvorum.fsm.wire.Blob;
+import io.kvorum.store.DirectoryLock;
+import io.kvorum.store.DurableFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Folders of backups in a file system of this host. */
+final class DiskStorage implements BackupStorage {
+
+  private static final long FILE_BYTES = 64L << 20;
+
+  @Override
+  public Lock lock(Path directory) throws IOException {
+    return DirectoryLock.take(directory)::close;
+  }
+
+  @Override
+  public void create(Path directory) throws IOException {
+    DurableFiles.create(directory);
+  }
+
+  @Override
+  public void sync(Path path) throws IOException {
+    DurableFiles.sync(path);
+  }
+
+  @Override
+  public void replace(Path file, byte[] content) throws IOException {
+    DurableFiles.replace(file, content);
+  }
+
+  @Override
+  public Appender append(Path file, long keptBytes) throws IOException {
+    FileChannel channel =
+        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    try {
+      channel.truncate(keptBytes).position(keptBytes);
+      return new FileEnd(file, channel, keptBytes);
+    } catch (IOException | RuntimeException e) {
+      channel.close();
+      throw e;
+    }
+  }
+
+  @Override
+  public boolean holds(Path file, long bytes, String sha256) throws IOException {
+    return Files.exists(file)
+        && Files.size(file) == bytes
+        && Blob.of(ByteBuffer.wrap(Files.readAllBytes(file))).sha256().equals(sha256);
+  }
+
+  /* Not every file system has links; without links each backup holds all of its files. */
+  @Override
+  public boolean share(Path file, Path copy, long bytes, String sha256) {
+    try {
+      return holds(file, bytes, sha256) && DurableFiles.link(file, copy);
+    } catch (IOException e) {
+      return false; // the caller writes the file anew
+    }
+  }
+
+  @Override
+  public void delete(Path path) throws IOException {
+    DurableFiles.deleteTree(path);
+  }
+
+  @Override
+  public void retire(Path backup) throws IOException {
+    CheckpointExport.retire(backup);
+  }
+
+  @Override
+  public void deleteUnfinished(Path folder) throws IOException {
+    CheckpointExport.deleteUnfinished(folder);
+  }
+
+  private static final class FileEnd implements Appender {
+
+    private final Path file;
+    private final FileChannel channel;
+    private final @Nullable Object identity;
+    private long bytes;
+
+    FileEnd(Path file, FileChannel channel, long bytes) throws IOException {
+      this.file = file;
+      this.channel = channel;
+      this.identity = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+      this.bytes = bytes;
+    }
+
+    @Override
+    public void add(ByteBuffer... buffers) throws IOException {
+      for (ByteBuffer buffer : buffers) {
+        while (buffer.hasRemaining()) {
+          bytes += channel.write(buffers);
+        }
+      }
+    }
+
+    @Override
+    public void sync() throws IOException {
+      channel.force(false);
+    }
+
+    @Override
+    public boolean isFull() {
+      return bytes >= FILE_BYTES;
+    }
+
+    @Override
+    public boolean isInPlace() throws IOException {
+      try {
+        BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
+        return Objects.equals(now.fileKey(), identity) && now.size() == bytes;
+      } catch (NoSuchFileException e) {
+        return false;
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+  }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.backup;
+
+import io.kvorum.api.Cancellation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The file system of a bucket, which the module kv-s3 implements. RocksDB cannot open its files,
+ * nothing can be renamed, and each call is a request. A request that fails throws {@link
+ * io.kvorum.api.UnavailableException}, also in a reader, so an outage never looks like damage.
+ *
+ * <p>A lock is a lease. A writer that has lost one overwrites nothing that its successor has
+ * written, and each of its threads makes at most one more change.
+ */
+public interface ObjectStorage extends BackupStorage {
+
+  /**
+   * Sends a file of this host.
+   *
+   * @throws IOException if the file has another hash
+   */
+  void upload(Path local, Path file, String sha256, Cancellation cancel) throws IOException;
+
+  /** Shows a backup in its folder that was written while it was {@link #retire retired}. */
+  void publish(Path backup) throws IOException;
+
+  /** All files below a directory, at any depth. */
+  List<Path> files(Path directory) throws IOException;
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.s3;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.StoreLockedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.backup.BackupStorage;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Worker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The lock of a directory in a bucket: an object that its holder rewrites from time to time.
+ * Thread-safe.
+ *
+ * <p>Invariants: (1) every write of the object is conditional on its ETag, so one holder follows
+ * another. (2) A held lease is taken over only when the object is older than the term, by the
+ * server's clock. (3) {@link #check} passes only within half a term of the begin of a successful
+ * renewal, by the holder's monotonic clock. No clocks of two hosts are compared.
+ */
+final class BucketLease implements BackupStorage.Lock {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BucketLease.class);
+
+  private static final Duration TERM = Duration.ofSeconds(16);
+  private static final String FREE = "free\n";
+
+  private final Bucket bucket;
+  private final BucketPath directory;
+  private final String key;
+
+  private final Scheduler scheduler;
+  private final Set<BucketLease> held;
+  private final String holder;
+  private final Worker renewer;
+
+  // Guarded by this.
+  private String etag = "";
+  private long renewals;
+
+  private volatile long renewedNanos;
+  private volatile boolean isLost;
+
+  /**
+   * @param held has this lease from {@link #take} until {@link #close}
+   */
+  BucketLease(Bucket bucket, BucketPath directory, Scheduler scheduler, Set<BucketLease> held) {
+
+    this.bucket = bucket;
+    this.directory = directory;
+    this.key = directory.prefix() + "LOCK";
+
+    this.scheduler = scheduler;
+    this.held = held;
+    this.holder = "held " + scheduler.uuid() + " ";
+    this.renewer = scheduler.worker("kvorum-s3-lease", this::keepRenewing);
+  }
+
+  private record Found(String content, String etag, Duration age) {}
+
+  private Optional<Found> read() throws IOException {
+    Optional<Bucket.Download> download = bucket.get(key);
+    if (download.isEmpty()) {
+      return Optional.empty();
+    }
+    try (Bucket.Download in = download.get()) {
+      return Optional.of(new Found(new String(in.readNBytes(256), US_ASCII), in.etag(), in.age()));
+    }
+  }
+
+  /** Throws StoreLockedException if another writer holds the lease. */
+  synchronized void take() throws IOException {
+    Optional<Found> old = read();
+    if (old.filter(lock -> lock.content().startsWith("held "))
+        .filter(lock -> lock.age().compareTo(TERM) <= 0)
+        .isPresent()) {
+      throw inUse();
+    }
+    renewedNanos = scheduler.nanos();
+    etag = write(old.map(Found::etag)).orElseThrow(this::inUse);
+    held.add(this);
+    renewer.start();
+  }
+
+  /** Refuses a server that would let two writers hold this lease. */
+  synchronized void checkConditions() {
+    for (String wrong : new String[] {null, '"' + "0".repeat(32) + '"'}) {
+      Optional<String> written = bucket.put(key, nextContent(), wrong);
+      if (written.isPresent()) {
+        etag = written.get();
+        throw new InvalidArgumentException(
+            "the server of "
+                + directory
+                + " ignores If-Match or If-None-Match on a write, so it cannot keep two writers"
+                + " apart");
+      }
+    }
+  }
+
+  private byte[] nextContent() {
+    return (holder + renewals++ + "\n").getBytes(US_ASCII);
+  }
+
+  /* A write whose answer was lost makes the next attempt fail, although this holder has won. */
+  private Optional<String> write(Optional<String> expected) throws IOException {
+    Optional<String> written = bucket.put(key, nextContent(), expected.orElse(null));
+    if (written.isPresent()) {
+      return written;
+    }
+    return read()
+        .filter(lock -> lock.content().startsWith(holder))
+        .flatMap(lock -> bucket.put(key, nextContent(), lock.etag()));
+  }
+
+  private synchronized void renew() throws IOException {
+    long begin = scheduler.nanos();
+    if (!isLost && !renewer.isStopping()) {
+      Optional<String> written = write(Optional.of(etag));
+      if (written.isPresent()) {
+        etag = written.get();
+        renewedNanos = begin;
+      } else {
+        isLost = true;
+      }
+    }
+  }
+
+  private void keepRenewing() {
+    while (!isLost && !renewer.isStopping()) {
+      renewer.rest(TERM.toNanos() / 4, TimeUnit.NANOSECONDS);
+      try {
+        renew();
+      } catch (IOException | UnavailableException e) {
+        LOG.debug("the lock of {} was not renewed; the next write tries again", directory, e);
+      }
+    }
+  }
+
+  @Override
+  public void check() throws IOException {
+    if (!isRecent()) {
+      renew();
+    }
+    if (isLost) {
+      throw new StoreLockedException(directory + " has passed to another writer", null);
+    } else if (!isRecent() && !renewer.isStopping()) {
+      throw new UnavailableException("the bucket answers too slowly to hold " + directory, null);
+    }
+  }
+
+  private boolean isRecent() {
+    return scheduler.nanos() - renewedNanos < TERM.toNanos() / 2;
+  }
+
+  private StoreLockedException inUse() {
+    return new StoreLockedException(
+        directory
+            + " is in use by another writer; the lock of a writer that has died ends after "
+            + TERM.toSeconds()
+            + " s",
+        null);
+  }
+
+  /** Does not wait for a bucket that has stopped answering: the lease then ends by itself. */
+  @Override
+  public void close() {
+    renewer.stop();
+    if (held.remove(this) && !isLost && isRecent()) {
+      release();
+    }
+  }
+
+  private synchronized void release() {
+    try {
+      Optional<String> unused = bucket.put(key, FREE.getBytes(US_ASCII), etag);
+    } catch (UnavailableException e) {
+      LOG.debug("the lock of {} was not released, and ends with its term", directory, e);
+    }
+  }
+}

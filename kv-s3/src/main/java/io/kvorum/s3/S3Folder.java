@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.s3;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.client.config.ClientOverrideConfiguration;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+
+/**
+ * A folder of backups in an S3-compatible bucket. Each call that writes, lists, verifies, prunes or
+ * restores backups takes its {@link #path} as it takes a folder on a disk.
+ *
+ * <p>The bucket must exist, and its server must honour conditional writes. A request that fails
+ * throws {@link io.kvorum.api.UnavailableException}. No message contains a key. Thread-safe.
+ */
+public final class S3Folder implements AutoCloseable {
+
+  private static final Pattern URL =
+      Pattern.compile("s3://([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:/[^\\p{Cntrl}?#]*)?)");
+
+  private final BucketPath path;
+
+  private S3Folder(BucketPath path) {
+    this.path = path;
+  }
+
+  /**
+   * Begins to describe a folder.
+   *
+   * @param url {@code s3://BUCKET/PREFIX}; the prefix may be empty
+   * @throws InvalidArgumentException if the URL has another form
+   */
+  public static Builder builder(String url) {
+    Matcher parts = URL.matcher(String.valueOf(url));
+    if (!parts.matches() || Arrays.asList(parts.group(2).split("/")).contains("..")) {
+      // The URL is not repeated: a key may have been put into it.
+      throw new InvalidArgumentException(
+          "a folder in a bucket is s3://BUCKET/PREFIX, without keys or options; the name of a"
+              + " bucket has 3 to 63 small letters, digits, dots and hyphens");
+    }
+    return new Builder(parts.group(1), parts.group(2));
+  }
+
+  /** The folder, for Kvorum's calls. Other code can read through the path, but not write. */
+  public Path path() {
+    return path;
+  }
+
+  /** Ends the use of the path. Close the node that writes there first. Idempotent. */
+  @Override
+  public void close() {
+    path.bucket().close();
+  }
+
+  @Override
+  public String toString() {
+    return path.toString();
+  }
+
+  /**
+   * The way to the bucket. The AWS SDK looks up each setting that is not named here in its usual
+   * places, such as {@code AWS_REGION} or the role of the host. With all three named, it asks no
+   * other host and reads no profile. One thread.
+   */
+  public static final class Builder {
+
+    private final String bucket;
+    private final String prefix;
+    private @Nullable URI endpoint;
+    private @Nullable Region region;
+    private @Nullable AwsBasicCredentials keys;
+
+    // For tests.
+
+    Scheduler scheduler = Scheduler.SYSTEM;
+    List<ExecutionInterceptor> interceptors = List.of();
+
+    private Builder(String bucket, String prefix) {
+      this.bucket = bucket;
+      this.prefix = prefix;
+    }
+
+    /**
+     * A server other than Amazon's, such as {@code https://s3.example.com:9000}. The bucket is then
+     * named in the path of each request.
+     */
+    public Builder endpoint(String url) {
+      try {
+        URI parsed = new URI(String.valueOf(url));
+        if (String.valueOf(parsed.getScheme()).matches("https?")
+            && parsed.getHost() != null
+            && parsed.getRawUserInfo() == null
+            && parsed.getRawQuery() == null) {
+          endpoint = parsed;
+          return this;
+        }
+      } catch (URISyntaxException e) {
+        // Refused below, without the message that quotes the URL.
+      }
+      throw new InvalidArgumentException(
+          "the endpoint of a bucket is https://HOST:PORT or http://HOST:PORT, without keys");
+    }
+
+    /** The region of the bucket. Most servers without regions take {@code us-east-1}. */
+    public Builder region(String name) {
+      if (name == null || !name.matches("[A-Za-z0-9]+(-[A-Za-z0-9]+)*")) {
+        throw new InvalidArgumentException("the region of a bucket is a name such as eu-west-1");
+      }
+      region = Region.of(name);
+      return this;
+    }
+
+    /** The keys that sign the requests. White space around them is dropped. */
+    public Builder keys(String accessKey, String secretKey) {
+      if (!isKey(accessKey) || !isKey(secretKey)) {
+        throw new InvalidArgumentException(
+            "a bucket needs both an access key and a secret key, each one word of ASCII");
+      }
+      keys = AwsBasicCredentials.create(accessKey.strip(), secretKey.strip());
+      return this;
+    }
+
+    private static boolean isKey(@Nullable String key) {
+      return key != null && key.strip().matches("[!-~]+");
+    }
+
+    /**
+     * Opens the folder. This sends no request to the bucket.
+     *
+     * @throws InvalidArgumentException if no region is named or found
+     */
+    public S3Folder open() {
+      BucketFileSystem files = new BucketFileSystem(new Bucket(client(), bucket), scheduler);
+      return new S3Folder(BucketPath.parse(files, "/" + prefix));
+    }
+
+    /* Many servers know neither the SDK's newer checksums nor its chunks. */
+    private S3Client client() {
+      S3ClientBuilder client =
+          S3Client.builder()
+              .httpClientBuilder(
+                  UrlConnectionHttpClient.builder()
+                      .connectionTimeout(Bucket.TIMEOUT)
+                      .socketTimeout(Bucket.TIMEOUT.multipliedBy(6)))
+              .defaultsMode(DefaultsMode.STANDARD)
+              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+              .serviceConfiguration(
+                  s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
+              .overrideConfiguration(this::configure);
+      if (endpoint != null) {
+        client.endpointOverride(endpoint).forcePathStyle(true);
+      }
+      if (region != null) {
+        client.region(region);
+      }
+      if (keys != null) {
+        client.credentialsProvider(StaticCredentialsProvider.create(keys));
+      }
+      try {
+        return client.build();
+      } catch (SdkClientException e) {
+        throw new InvalidArgumentException(
+            "s3://" + bucket + " cannot be opened; name its region. " + e.getMessage());
+      }
+    }
+
+    private void configure(ClientOverrideConfiguration.Builder client) {
+      client
+          .apiCallAttemptTimeout(Bucket.TIMEOUT)
+          .retryStrategy(AwsRetryStrategy.standardRetryStrategy())
+          .executionInterceptors(interceptors);
+      if (endpoint != null && region != null && keys != null) {
+        client.defaultProfileFile(ProfileFile.aggregator().build());
+      }
+    }
+  }
+}

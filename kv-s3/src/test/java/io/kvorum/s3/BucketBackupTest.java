@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.api.Commit;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.MvccStore;
+import io.kvorum.api.StoreCorruptException;
+import io.kvorum.api.StoreLockedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupFolder;
+import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.BackupStorage;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Backups in the bucket of a real server. */
+@Tag("slow")
+@Timeout(400)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class BucketBackupTest {
+
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration DAY = Duration.ofDays(1);
+  private static final byte[] KEY = bytes("key");
+  private static final byte[] LARGE = bytes("large");
+
+  private @Nullable S3Server started;
+
+  @BeforeAll
+  void start(@TempDir Path dir) throws IOException {
+    started = S3Server.start(dir);
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    if (started != null) {
+      started.close();
+    }
+  }
+
+  private S3Server server() {
+    return Objects.requireNonNull(started);
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(UTF_8);
+  }
+
+  private static byte[] large(int seed) {
+    byte[] value = new byte[5 << 20];
+    new Random(seed).nextBytes(value);
+    return value;
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(PATIENCE).until(condition);
+  }
+
+  private static KvNode open(Path dir) {
+    KvNode node = KvNode.open(dir);
+    node.awaitLeader(PATIENCE);
+    return node;
+  }
+
+  private static Commit kept(ContinuousBackup backup, Commit commit) {
+    until(() -> backup.reached().index() >= commit.position().index());
+    return commit;
+  }
+
+  private static Commit restore(Path folder, long upTo, Path dir) {
+    return KvNode.builder().dataDir(dir).restore(folder, upTo);
+  }
+
+  private static byte[] readLarge(KvNode node) throws IOException {
+    try (LargeValue value = Objects.requireNonNull(node.kv().openStream(LARGE))) {
+      return value.readAllBytes();
+    }
+  }
+
+  private static void assertRestores(Path folder, Commit first, Commit last) {
+    BackupReport report = BackupFolder.verify(folder);
+    assertThat(report.problems()).isEmpty();
+    assertThat(report.spans())
+        .anyMatch(span -> span.first() <= first.timestamp() && last.timestamp() <= span.last());
+  }
+
+  @Test
+  void eachMomentRestoresAndNothingIsSentTwice(@TempDir Path dir) throws IOException {
+    Requests requests = new Requests();
+    try (S3Folder bucket = requests.open(server().folder("moments"))) {
+      Path folder = bucket.path();
+      Commit first;
+      Commit middle;
+      Commit last;
+      Backup second;
+      try (KvNode node = open(dir.resolve("node"))) {
+        first = node.kv().put(KEY, bytes("first"));
+        ContinuousBackup backup = node.keepBackups(folder, DAY);
+        Commit unused = kept(backup, first);
+        first = BackupFolder.list(folder).get(0).last();
+        unused = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
+        middle = kept(backup, node.kv().put(KEY, bytes("middle")));
+        backup.close();
+        backup = node.keepBackups(folder, DAY);
+        unused = kept(backup, node.kv().put(KEY, bytes("later")));
+        second = node.backup(folder);
+        last = kept(backup, node.kv().put(KEY, bytes("last")));
+        assertThat(backup.problem()).isEmpty();
+      }
+      List<String> tables =
+          server().keys("moments/").stream().filter(BucketBackupTest::isShared).toList();
+      List<String> sent =
+          requests.sent.stream()
+              .filter(BucketBackupTest::isShared)
+              .map(key -> key.replaceAll(".*/", ""))
+              .toList();
+      assertThat(sent)
+          .doesNotHaveDuplicates()
+          .anyMatch(name -> name.endsWith(".sst"))
+          .anyMatch(name -> name.length() == 64);
+      assertThat(tables).hasSizeGreaterThan(sent.size());
+      assertThat(BackupFolder.list(folder)).hasSize(2).endsWith(second);
+      assertThat(second.path().toString()).startsWith("s3://backups/moments/checkpoint-");
+      assertRestores(folder, first, last);
+
+      assertThat(restore(folder, middle.timestamp(), dir.resolve("middle"))).isEqualTo(middle);
+      try (KvNode node = open(dir.resolve("middle"))) {
+        assertThat(node.kv().get(KEY)).isEqualTo(bytes("middle"));
+        assertThat(readLarge(node)).isEqualTo(large(1));
+      }
+
+      assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).hasSize(1);
+      assertThat(server().keys("moments/checkpoint-"))
+          .allMatch(
+              key ->
+                  second.path().toString().endsWith(key.replaceAll("(checkpoint-[^/]*).*", "$1")));
+      assertRestores(folder, second.last(), last);
+
+      Path onDisk = dir.resolve("copy");
+      for (String key : server().keys("moments/")) {
+        Files.createDirectories(onDisk.resolve(key).resolveSibling("."));
+        Files.copy(folder.resolveSibling(key), onDisk.resolve(key));
+      }
+      assertRestores(onDisk.resolve("moments"), second.last(), last);
+
+      for (String key : List.of(tableOf(second, ".sst"), tableOf(second, ""))) {
+        byte[] content = Files.readAllBytes(folder.resolveSibling(key));
+        content[content.length / 2] ^= 1;
+        server().put(key, content);
+        assertThat(BackupFolder.verify(folder).problems()).anyMatch(text -> text.contains(key));
+        assertThatThrownBy(() -> restore(folder, MvccStore.LATEST, dir.resolve("damaged")))
+            .isInstanceOf(StoreCorruptException.class);
+        content[content.length / 2] ^= 1;
+        server().put(key, content);
+      }
+      server().delete(tableOf(second, ""));
+      assertThat(BackupFolder.verify(folder).problems())
+          .anyMatch(text -> text.contains("has only"));
+
+      requests.isCut = true;
+      assertThatThrownBy(() -> BackupFolder.verify(folder))
+          .isInstanceOf(UnavailableException.class);
+    }
+  }
+
+  private static boolean isShared(String key) {
+    return key.endsWith(".sst") || key.contains("parts/");
+  }
+
+  /* The key of a table file, or without a suffix of a blob. */
+  private String tableOf(Backup backup, String suffix) {
+    String prefix = backup.path().toUri().getPath().substring(1);
+    return server().keys(prefix + (suffix.isEmpty() ? "/parts/" : "/store/")).stream()
+        .filter(key -> key.endsWith(suffix))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void aBackupThatWasBrokenOffIsNotSeen(@TempDir Path dir) {
+    Requests requests = new Requests();
+    try (S3Folder bucket = requests.open(server().folder("broken"));
+        S3Folder other = server().folder("broken").open();
+        KvNode node = open(dir)) {
+      Commit unused = node.kv().put(KEY, bytes("one"));
+      Requests.Delay manifest = requests.delayNextWrite(key -> key.endsWith("/MANIFEST"));
+      var failed = CompletableFuture.runAsync(() -> node.backup(bucket.path()));
+      String half = manifest.begun().join().replace("MANIFEST", "");
+      assertThat(BackupFolder.holdsBackups(other.path())).isFalse();
+      assertThatThrownBy(() -> node.backup(other.path())).isInstanceOf(StoreLockedException.class);
+      manifest.end().completeExceptionally(new IllegalStateException("the writer has died"));
+      assertThatThrownBy(failed::join).hasRootCauseMessage("the writer has died");
+      assertThat(server().keys(half)).isNotEmpty();
+
+      Commit last = node.kv().put(KEY, bytes("two"));
+      Backup backup = node.backup(other.path());
+      assertThat(server().keys(half)).isEmpty();
+      assertThat(BackupFolder.list(other.path())).containsExactly(backup);
+      assertRestores(other.path(), backup.last(), last);
+    }
+  }
+
+  /** The first writer stalls with a request on its way, and a second one takes its place. */
+  @ParameterizedTest
+  @ValueSource(strings = {"/END", "/log/log-"})
+  void aDelayedWriteOfTheOldWriterReplacesNothing(String delayed, @TempDir Path dir) {
+    String prefix = "delayed" + delayed.length();
+    Requests ofOld = new Requests();
+    Requests ofNew = new Requests();
+    try (S3Folder old = ofOld.open(server().folder(prefix));
+        S3Folder next = ofNew.open(server().folder(prefix));
+        KvNode node = open(dir)) {
+      ContinuousBackup stalled = node.keepBackups(old.path(), DAY);
+      Commit unused = kept(stalled, node.kv().put(KEY, bytes("one")));
+      Commit first = BackupFolder.list(old.path()).get(0).last();
+      Requests.Delay delay = ofOld.delayNextWrite(key -> key.contains(delayed));
+      unused = node.kv().put(KEY, bytes("two"));
+      String key = delay.begun().join();
+
+      unused = node.kv().put(KEY, bytes("three"));
+      ofNew.isLater = true;
+      ContinuousBackup successor = node.keepBackups(next.path(), DAY);
+      Commit last = kept(successor, node.kv().put(KEY, bytes("four")));
+      delay.end().complete(null);
+      until(() -> stalled.problem().isPresent());
+      stalled.close();
+      assertThat(successor.problem()).isEmpty();
+      successor.close();
+
+      assertThat(BackupFolder.list(next.path())).as("after the late %s", key).hasSize(1);
+      assertRestores(next.path(), first, last);
+    }
+  }
+
+  @Test
+  void aWriterThatHasLostItsLeaseWritesNothing() throws IOException {
+    Requests ofOld = new Requests();
+    Requests ofNew = new Requests();
+    try (S3Folder old = ofOld.open(server().folder("lease"));
+        S3Folder next = ofNew.open(server().folder("lease"))) {
+      BackupStorage first = BackupStorage.of(old.path());
+      BackupStorage second = BackupStorage.of(next.path());
+      BackupStorage.Lock lost = first.lock(old.path());
+      first.replace(old.path().resolve("END"), bytes("old"));
+      assertThatThrownBy(() -> second.lock(next.path())).isInstanceOf(StoreLockedException.class);
+
+      ofNew.isLater = true;
+      try (BackupStorage.Lock taken = second.lock(next.path())) {
+        await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () -> assertThatThrownBy(lost::check).isInstanceOf(StoreLockedException.class));
+        assertThatThrownBy(() -> first.replace(old.path().resolve("END"), bytes("late")))
+            .isInstanceOf(StoreLockedException.class);
+        assertThatThrownBy(() -> first.delete(old.path().resolve("END")))
+            .isInstanceOf(StoreLockedException.class);
+        lost.close();
+        assertThatThrownBy(() -> first.lock(old.path())).isInstanceOf(StoreLockedException.class);
+      }
+      assertThat(Files.readString(next.path().resolve("END"))).isEqualTo("old");
+      first.lock(old.path()).close();
+    }
+  }
+
+  @Test
+  void aServerThatIgnoresConditionsIsRefused() {
+    Requests requests = new Requests();
+    requests.dropsConditions = true;
+    try (S3Folder bucket = requests.open(server().folder("careless"))) {
+      assertThatThrownBy(() -> BackupStorage.of(bucket.path()).lock(bucket.path()))
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContaining("ignores If-Match");
+    }
+  }
+
+  @Test
+  void aBucketThatIsSilentOrMissingShowsInTheAge(@TempDir Path dir) throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+        S3Folder hanging =
+            server().folder("a").endpoint("http://127.0.0.1:" + silent.getLocalPort()).open();
+        S3Folder missing =
+            S3Folder.builder("s3://missing")
+                .endpoint(server().endpoint())
+                .region(S3Server.REGION)
+                .keys(S3Server.ACCESS_KEY, S3Server.SECRET_KEY)
+                .open();
+        KvNode node = open(dir)) {
+      ContinuousBackup waiting = node.keepBackups(hanging.path(), DAY);
+      try (Socket unanswered = silent.accept()) {
+        Duration before = node.backupAge().orElseThrow();
+        Commit unused = node.kv().put(KEY, bytes("goes on"));
+        assertThat(node.kv().get(KEY)).isEqualTo(bytes("goes on"));
+        until(() -> node.backupAge().orElseThrow().compareTo(before) > 0);
+        silent.close();
+      }
+      until(() -> waiting.problem().isPresent());
+      ContinuousBackup refused = node.keepBackups(missing.path(), DAY);
+      until(() -> refused.problem().isPresent());
+      assertThat(refused.problem().orElseThrow()).hasMessageContaining("no such bucket");
+    }
+  }
+}

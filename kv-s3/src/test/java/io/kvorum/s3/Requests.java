@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.s3;
+
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.SdkHttpResponse;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+
+/** Sees the requests of one folder on their way to the server, and lets them fail or wait. */
+final class Requests implements ExecutionInterceptor {
+
+  /** The keys whose content was sent. */
+  final List<String> sent = new CopyOnWriteArrayList<>();
+
+  volatile boolean isCut;
+
+  /** Whether the server's clock seems an hour ahead, so that every lease has ended. */
+  volatile boolean isLater;
+
+  volatile boolean dropsConditions;
+
+  private final AtomicReference<Delay> next = new AtomicReference<>();
+
+  /** A write that has passed all checks of its writer, and has not reached the server. */
+  record Delay(
+      Predicate<String> key, CompletableFuture<String> begun, CompletableFuture<Void> end) {}
+
+  S3Folder open(S3Folder.Builder folder) {
+    folder.interceptors = List.of(this);
+    return folder.open();
+  }
+
+  Delay delayNextWrite(Predicate<String> key) {
+    Delay delay = new Delay(key, new CompletableFuture<>(), new CompletableFuture<>());
+    next.set(delay);
+    return delay;
+  }
+
+  @Override
+  public void beforeExecution(Context.BeforeExecution context, ExecutionAttributes attributes) {
+    if (isCut) {
+      throw SdkClientException.create("the network is cut");
+    }
+    if (context.request() instanceof PutObjectRequest put) {
+      sent.add(put.key());
+      Delay delay = next.get();
+      if (delay != null && delay.key().test(put.key()) && next.compareAndSet(delay, null)) {
+        delay.begun().complete(put.key());
+        delay.end().join();
+      }
+    }
+  }
+
+  @Override
+  public SdkHttpRequest modifyHttpRequest(
+      Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
+    return dropsConditions
+        ? context
+            .httpRequest()
+            .copy(to -> to.removeHeader("If-Match").removeHeader("If-None-Match"))
+        : context.httpRequest();
+  }
+
+  @Override
+  public SdkHttpResponse modifyHttpResponse(
+      Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
+    String later =
+        DateTimeFormatter.RFC_1123_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC).plusHours(1));
+    return isLater
+        ? context.httpResponse().copy(to -> to.putHeader("Date", later))
+        : context.httpResponse();
+  }
+}
