@@ -35,6 +35,16 @@ final class NodeRulesTest {
   }
 
   @Test
+  void onlyCodeOfUsersRunsOnTheirThreads() {
+    noClasses()
+        .that()
+        .doNotHaveFullyQualifiedName(INTERNAL + "client.Transactions")
+        .should()
+        .callMethod(INTERNAL + "runtime.CallThreads", "users")
+        .check(RAFT);
+  }
+
+  @Test
   void theRemoteSideNeedsNoStoreAndNoReplica() {
     noClasses()
         .that()

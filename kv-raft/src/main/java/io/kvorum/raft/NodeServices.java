@@ -27,7 +27,7 @@ final class NodeServices implements NodeExtension {
     this.first = replicas.first();
     this.groups = new KvGroups(host, replicas);
     this.sharding = groups.sharding();
-    RouteCalls.register(first.dispatcher(), groups, host.threads().users(), host.scheduler());
+    RouteCalls.register(first.dispatcher(), groups, host.threads().background(), host.scheduler());
   }
 
   KvGroups groups() {

@@ -23,6 +23,11 @@ import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.fsm.wire.TransactionRequest;
+import io.kvorum.raft.internal.client.Router;
+import io.kvorum.raft.internal.client.TransactionPart;
+import io.kvorum.raft.internal.txn.OpenTransaction;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -128,12 +134,22 @@ class NodeAndClientCallsTest {
   @Test
   void aNumberThatExpiresAtTheCommitCountsAsAbsent() {
     byte[] key = key("c");
-    long end = LogTime.after(groups.timeOf("c"), 5_000);
+    long end = LogTime.after(groups.kv.put(key, key).timestamp(), 180_000);
     Commit unused = groups.kv.write(List.of(Mutation.put(key, Codec.int64().encode(40L), end)));
-    groups.leap("c", end - 1);
-    UpdateResult result = groups.kv.guardedBy(tx -> {}).update(Update.add(key, 2));
-    assertThat(result.commit().orElseThrow().timestamp()).isEqualTo(end);
-    assertThat(result.numbers()).containsExactly(2L);
+    groups.leap("c", end);
+    Router router = groups.replica("c").router();
+    for (long appliedTs : List.of(end - 1, end)) {
+      OpenTransaction open =
+          new OpenTransaction(
+              router.group().store(), router.group().writes().checks(), end, router.scheduler());
+      Supplier<Mutation> met = open.defer(List.of(Update.add(key, 2)));
+      Object unusedEnd =
+          new TransactionPart(router.group(), open, Runnable::run)
+              .readNumbers(appliedTs, router.scheduler().deadline(BOUND))
+              .join();
+      assertThat(met.get())
+          .isInstanceOf(appliedTs == end ? Mutation.Delete.class : Mutation.Put.class);
+    }
   }
 
   @Test
@@ -266,6 +282,30 @@ class NodeAndClientCallsTest {
           .isInstanceOf(UnavailableException.class);
       assertThat(late.get()).isNull();
     }
+  }
+
+  @Test
+  void aWriteThatIsSentAgainKeepsTheBytesOfItsCall() {
+    byte[] key = key("a");
+    TransactionId holder = TransactionId.decidedBy(1);
+    Commit before = groups.kv.put(key, key);
+    groups.carryOut(
+        "a",
+        new Request.Prepare(
+            holder,
+            new TransactionRequest(
+                before.timestamp(), List.of(Mutation.delete(key)), List.of(), List.of()),
+            0));
+    byte[] value = {1};
+    Queue<Request> seen = routes.get(1).seen;
+    CompletableFuture<Commit> put = groups.kv.putAsync(key, value);
+    value[0] = 2;
+    seen.clear();
+    await()
+        .atMost(BOUND)
+        .until(() -> seen.stream().filter(Request.Once.class::isInstance).count() > 1);
+    groups.carryOut("a", new Request.Abort(holder));
+    assertThat(groups.kv.get(key, ReadOptions.atLeast(put.join().timestamp()))).containsExactly(1);
   }
 
   @Test

@@ -20,7 +20,7 @@ final class ChainedCursor implements MvccCursor, FetchingCursor {
    * @param parts in the order of the walk
    * @param opener opens a part at {@code ts}
    */
-  ChainedCursor(long ts, List<Router.Piece> parts, Function<Router.Piece, MvccCursor> opener) {
+  ChainedCursor(long ts, List<Routing.Piece> parts, Function<Routing.Piece, MvccCursor> opener) {
     this.ts = ts;
     try {
       parts.forEach(part -> cursors.add(opener.apply(part)));

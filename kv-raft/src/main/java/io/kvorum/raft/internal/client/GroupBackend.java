@@ -5,7 +5,6 @@ import io.kvorum.api.Commit;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.txn.OpenTransaction;
-import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -13,19 +12,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** Runs transactions in one group: each body reads one snapshot. */
-public final class GroupBackend
-    implements TransactionBackend<GroupBackend.Snapshot, GroupBackend.Run> {
+final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, GroupBackend.Run> {
 
   private final GroupClient group;
   private final GroupWrites writes;
-  private final StoreId storeId;
+
   private final Executor threads;
 
-  GroupBackend(GroupClient group, StoreId storeId, Executor threads) {
+  GroupBackend(GroupClient group, Executor threads) {
     this.threads = threads;
     this.group = group;
     this.writes = group.writes();
-    this.storeId = storeId;
   }
 
   /**
@@ -137,16 +134,6 @@ public final class GroupBackend
   @Override
   public Map<GroupWrites, OpenTransaction> parts(Run run) {
     return Map.of(writes, run.transaction());
-  }
-
-  @Override
-  public Object store() {
-    return writes;
-  }
-
-  @Override
-  public StoreId storeId() {
-    return storeId;
   }
 
   private CompletableFuture<Snapshot> newest(Deadline deadline) {

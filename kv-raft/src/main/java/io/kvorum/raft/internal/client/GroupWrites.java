@@ -80,15 +80,6 @@ public final class GroupWrites {
     }
   }
 
-  public Submitted write(List<Mutation> mutations, Deadline deadline) {
-    ArgumentChecks.notNull(mutations, "mutations");
-    if (mutations.isEmpty()) {
-      throw new InvalidArgumentException("a write needs at least one mutation");
-    }
-    check(mutations);
-    return submit(new Request.Write(mutations), deadline);
-  }
-
   /** Copies of mutations: the arrays are the caller's again when an asynchronous call returns. */
   public static List<Mutation> copies(List<Mutation> mutations) {
     ArgumentChecks.notNull(mutations, "mutations");
@@ -218,7 +209,11 @@ public final class GroupWrites {
   }
 
   Submitted submit(Request request, Deadline deadline) {
-    PendingWrite write = carryOut(request, deadline);
+    return submit(request, Commands.request(request), deadline);
+  }
+
+  Submitted submit(Request request, ByteString encoded, Deadline deadline) {
+    PendingWrite write = carryOut(request, encoded, deadline);
     return new Submitted(deadline, write::giveUp, write.reply().thenApply(this::committed));
   }
 
@@ -243,7 +238,11 @@ public final class GroupWrites {
    * outcome of any kind, or fails as {@link Submitter#write} does.
    */
   public PendingWrite carryOut(Request request, Deadline deadline) {
-    ByteString encoded = Commands.request(request); // now: the caller may change its arrays later
+    // Encoded now: the caller may change its arrays later.
+    return carryOut(request, Commands.request(request), deadline);
+  }
+
+  private PendingWrite carryOut(Request request, ByteString encoded, Deadline deadline) {
     if (StagedWrite.isNeeded(request, encoded, limits)) {
       return new StagedWrite(
               submitter, limits, encoded, request instanceof Request.Received, deadline)

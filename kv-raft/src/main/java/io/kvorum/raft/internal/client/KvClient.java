@@ -26,9 +26,10 @@ import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.LeaseLog;
 import io.kvorum.raft.internal.client.GroupReads.Scanned;
-import io.kvorum.raft.internal.client.Router.Piece;
-import io.kvorum.raft.internal.client.Router.Target;
+import io.kvorum.raft.internal.client.Routing.Piece;
+import io.kvorum.raft.internal.client.Routing.Target;
 import io.kvorum.raft.internal.health.TimeObservers;
+import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -155,13 +156,14 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
   }
 
   private Commit commit(List<Mutation> mutations, Deadline deadline) {
+    PlainWrite write = new PlainWrite(mutations);
     return router.call(
         deadline,
         routing -> {
           Target target = routing.soleTarget(mutations);
           return target == null
               ? transactions.transact(tx -> writeAll(tx, mutations), deadline).commit()
-              : submit(target, mutations, deadline).await();
+              : submit(target, write, deadline).await();
         });
   }
 
@@ -170,25 +172,25 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
     return async(
         call,
         () -> {
-          Router way = router.ofAsyncWrite();
-          List<Mutation> mutations = way.resends() ? GroupWrites.copies(given) : given;
+          PlainWrite write = new PlainWrite(given);
           Deadline deadline = deadline();
-          return way.callAsync(
+          return router.callAsync(
               deadline,
               routing -> {
-                Target target = routing.soleTarget(mutations);
-                return target == null
-                    ? transactions
-                        .transactAsync(tx -> writeAll(tx, mutations), deadline)
-                        .thenApply(Written::commit)
-                    : submit(target, mutations, deadline).commit();
+                Target target = routing.soleTarget(write.mutations());
+                if (target != null) {
+                  return submit(target, write, deadline).commit();
+                }
+                List<Mutation> copies = write.copies();
+                return transactions
+                    .transactAsync(tx -> writeAll(tx, copies), deadline)
+                    .thenApply(Written::commit);
               });
         });
   }
 
-  private static GroupWrites.Submitted submit(
-      Target target, List<Mutation> mutations, Deadline deadline) {
-    return target.submit(until -> target.writes().write(mutations, until), false, deadline);
+  private static GroupWrites.Submitted submit(Target target, PlainWrite write, Deadline deadline) {
+    return target.submit(until -> write.submit(target.writes(), until), false, deadline);
   }
 
   /* The body of a transaction that only writes. Its result is complete when the transaction is. */
@@ -226,7 +228,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
         deadline,
         routing -> {
           Target target = call.target(routing);
-          return target == null || !renewsLittle(call, routing, deadline)
+          return target == null || !renewsLittle(call, deadline)
               ? within(deadline).inTransaction(call)
               : call.result(submit(target, call, deadline).await(), target.reads(), deadline);
         });
@@ -241,18 +243,15 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
         () -> updateAsync(new UpdateCall(GroupWrites.copies(mutations), updates), deadline()));
   }
 
-  private static boolean renewsLittle(UpdateCall call, Router.Routing routing, Deadline deadline) {
+  private boolean renewsLittle(UpdateCall call, Deadline deadline) {
     List<byte[]> keys = call.renewedKeys();
-    return keys.isEmpty()
-        || UpdateCall.areShort(getAll(routing, keys, ReadOptions.linearizable(), deadline));
+    return keys.isEmpty() || UpdateCall.areShort(within(deadline).getAll(keys));
   }
 
   private CompletableFuture<UpdateResult> updateAsync(UpdateCall call, Deadline deadline) {
     return call.renewedKeys().isEmpty()
         ? updateAsync(call, true, deadline)
-        : CompletableFuture.supplyAsync(
-                () -> router.call(deadline, routing -> renewsLittle(call, routing, deadline)),
-                threads.background())
+        : CompletableFuture.supplyAsync(() -> renewsLittle(call, deadline), threads.background())
             .thenCompose(isShort -> updateAsync(call, isShort, deadline));
   }
 
@@ -325,7 +324,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
 
   /* Null if several groups hold such keys. */
   private static GroupWrites.@Nullable Submitted deleteWhole(
-      Router.Routing routing, byte[] prefix, Deadline deadline) {
+      Routing routing, byte[] prefix, Deadline deadline) {
     ArgumentChecks.prefix(prefix, null);
     List<Piece> pieces = routing.pieces(KeyRange.prefix(prefix), ReadOptions.linearizable());
     if (pieces.size() != 1) {
@@ -385,14 +384,21 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
           ArgumentChecks.writeKey(put.key());
           Deadline deadline = deadline();
           Target owner =
-              router.call(
+              router.read(
                   deadline,
                   routing -> {
                     Target target = routing.targetOf(put.key());
                     target.checkOwns(put.key(), deadline);
                     return target;
                   });
-          return owner.stream((Mutation.Put) put, value, timeout);
+          try {
+            return owner.stream((Mutation.Put) put, value, timeout);
+          } catch (UnavailableException e) {
+            throw WrongShardException.isReasonOf(e) && router.routes() != router.oneRange()
+                ? new UnavailableException(
+                    "the key has moved to another group while the value was sent; send it again", e)
+                : e;
+          }
         });
   }
 
@@ -413,13 +419,13 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
   public RequestOutcome outcomeOf(RequestId id) {
     ArgumentChecks.notNull(id, "id");
     Deadline deadline = deadline();
-    return await(router.outcomeOf(id, deadline), deadline);
+    return await(router.routes().outcomeOf(id, deadline), deadline);
   }
 
   @Override
   public CompletableFuture<RequestOutcome> outcomeOfAsync(RequestId id) {
     ArgumentChecks.notNull(id, "id");
-    return threads.handOver(router.outcomeOf(id, deadline()));
+    return threads.handOver(router.routes().outcomeOf(id, deadline()));
   }
 
   // ---- reads of keys -------------------------------------------------------------------------
@@ -430,7 +436,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
         Call.GET,
         () -> {
           Deadline deadline = check(key, options);
-          return router.call(
+          return router.read(
               deadline, routing -> routing.readsOf(key, options).get(key, options, deadline));
         });
   }
@@ -442,7 +448,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
         () -> {
           Deadline deadline = check(given, options);
           byte[] key = given.clone();
-          return router.callAsync(
+          return router.readAsync(
               deadline, routing -> routing.readsOf(key, options).getAsync(key, options, deadline));
         });
   }
@@ -453,7 +459,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
         Call.OPEN,
         () -> {
           Deadline deadline = check(key, options);
-          return router.call(
+          return router.read(
               deadline,
               routing -> routing.readsOf(key, options).openStream(key, options, deadline));
         });
@@ -470,11 +476,11 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
     List<byte[]> keys = List.copyOf(given);
     Deadline deadline = deadline();
     return times.time(
-        Call.GET, () -> router.call(deadline, routing -> getAll(routing, keys, options, deadline)));
+        Call.GET, () -> router.read(deadline, routing -> getAll(routing, keys, options, deadline)));
   }
 
   private static List<KeyValue> getAll(
-      Router.Routing routing, List<byte[]> keys, ReadOptions options, Deadline deadline) {
+      Routing routing, List<byte[]> keys, ReadOptions options, Deadline deadline) {
     Map<GroupReads, List<byte[]>> groups = new LinkedHashMap<>();
     keys.forEach(
         key ->
@@ -508,18 +514,11 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
 
   @Override
   public CompletableFuture<Long> readTimestampAsync(KeyRange range, ReadOptions options) {
-    return threads.handOver(findTimestamp(range, options, check(range, options)));
+    return threads.handOver(router.find(range, options, check(range, options)));
   }
 
   private long timestampOf(KeyRange range, ReadOptions options, Deadline deadline) {
-    return await(findTimestamp(range, options, deadline), deadline);
-  }
-
-  private CompletableFuture<Long> findTimestamp(
-      KeyRange range, ReadOptions options, Deadline deadline) {
-    return options instanceof ReadOptions.At at
-        ? CompletableFuture.completedFuture(at.timestamp())
-        : router.timestamps().find(range, options, deadline);
+    return await(router.find(range, options, deadline), deadline);
   }
 
   private Deadline check(byte[] key, ReadOptions options) {
@@ -599,7 +598,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
         Call.OPEN,
         () -> {
           Deadline deadline = check(range, options);
-          return router.call(
+          return router.read(
               deadline,
               routing -> {
                 List<Piece> pieces = routing.pieces(range, options);
@@ -621,7 +620,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
   /* Where one group holds the whole range, it answers alone. */
   private Scanned read(KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
     Deadline deadline = check(range, options);
-    return router.call(
+    return router.read(
         deadline,
         routing -> {
           List<Piece> pieces = routing.pieces(range, options);
@@ -666,7 +665,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
   private CompletableFuture<Scanned> readAsync(
       KeyRange range, boolean reverse, int limit, ReadOptions options, Kind kind) {
     Deadline deadline = check(range, options);
-    return router.callAsync(
+    return router.readAsync(
         deadline,
         routing -> {
           List<Piece> pieces = routing.pieces(range, options);
@@ -678,8 +677,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
         });
   }
 
-  private static List<Piece> inOrder(
-      Router.Routing routing, KeyRange range, boolean reverse, long ts) {
+  private static List<Piece> inOrder(Routing routing, KeyRange range, boolean reverse, long ts) {
     return inOrder(routing.pieces(range, ReadOptions.at(ts)), reverse);
   }
 
@@ -715,7 +713,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
   @Override
   public Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs) {
     checkWatch(range, afterTs);
-    return router.watch(range, afterTs, null);
+    return router.routes().watch(range, afterTs, null);
   }
 
   @Override
@@ -732,7 +730,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
               + " to "
               + LONGEST_PROGRESS);
     }
-    return router.watch(range, afterTs, progressEvery);
+    return router.routes().watch(range, afterTs, progressEvery);
   }
 
   private static void checkWatch(KeyRange range, long afterTs) {
@@ -759,7 +757,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
 
   @Override
   public boolean owns(Transaction transaction) {
-    return transactions.storeId().owns(transaction);
+    return router.storeId().owns(transaction);
   }
 
   @Override

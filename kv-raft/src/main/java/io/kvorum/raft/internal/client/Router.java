@@ -1,104 +1,279 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
-import io.kvorum.api.Commit;
-import io.kvorum.api.CommitEvent;
+import io.kvorum.api.KeyLockedException;
 import io.kvorum.api.KeyRange;
-import io.kvorum.api.Mutation;
+import io.kvorum.api.LargeValue;
+import io.kvorum.api.LargeValueException;
+import io.kvorum.api.MvccCursor;
 import io.kvorum.api.ReadOptions;
-import io.kvorum.api.RequestId;
-import io.kvorum.api.RequestOutcome;
-import io.kvorum.raft.internal.client.GroupWrites.Submitted;
+import io.kvorum.api.ReadTimestampCompactedException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.api.internal.SkippedTime;
+import io.kvorum.raft.internal.health.Observation;
+import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.TimestampSource;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import java.io.InputStream;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.txn.StoreId;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Flow;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a {@link KvClient} which groups hold which keys. Thread-safe. */
-public interface Router {
+/*
+ * Implementation notes. A call never asks for the routes first. It goes by the version that this
+ * process knows, and is made again if that version was too old. A group's log refuses a write of
+ * keys that it does not hold, and a group that has routes refuses such a read.
+ *
+ * A store that is not spread has one range, and its reads ask the group for no such check. The group gets
+ * its routes in its own log, before any key leaves it. So these reads count if the store is still not spread afterwards.
+ */
+/** Sends the calls of one store to the groups that hold their keys. Thread-safe. */
+public final class Router implements TimestampSource {
 
-  /** One version of the routes. */
-  interface Routing {
+  private final String owner;
+  private final GroupClient group;
+  private final Scheduler scheduler;
+  private final CallThreads threads;
+  private final Observation observation;
+  private final SkippedTime skipped;
+  private final OneRange oneRange;
+  private final RouteSource routes;
+  private final StoreId storeId;
+  private final Transactions transactions;
+  private final StoreLeases leases;
+  private final MapPrefixes prefixes = new MapPrefixes();
 
-    /** The group that holds a key now. */
-    Target targetOf(byte[] key);
-
-    /** The group that holds all these keys; null if they are of several. */
-    @Nullable Target soleTarget(List<Mutation> mutations);
-
-    /** The reads of the group that can answer for a key. */
-    GroupReads readsOf(byte[] key, ReadOptions options);
-
-    /** The groups and reads for a range, in the order of the keys. */
-    List<Piece> pieces(KeyRange range, ReadOptions options);
-
-    /**
-     * Waits for a consistent snapshot of some ranges. The result tells, for a key in these ranges,
-     * the timestamp at which its group shows that snapshot.
-     */
-    ToLongFunction<byte[]> snapshotOf(List<KeyRange> keys, ReadOptions options, Deadline deadline);
+  /**
+   * The router of one group alone.
+   *
+   * @param owner names this process as the owner of leases
+   */
+  public Router(
+      String owner,
+      GroupClient group,
+      StoreId storeId,
+      Scheduler scheduler,
+      CallThreads threads,
+      Observation observation,
+      SkippedTime skipped) {
+    this.owner = owner;
+    this.group = group;
+    this.scheduler = scheduler;
+    this.threads = threads;
+    this.observation = observation;
+    this.skipped = skipped;
+    this.oneRange = new OneRange(group, threads, scheduler, observation.counts());
+    this.routes = oneRange;
+    this.storeId = storeId;
+    this.transactions = new Transactions(this);
+    this.leases = new StoreLeases(this);
   }
 
-  /** Keys of one group. */
-  record Piece(KeyRange keys, Target target, GroupReads reads) {}
-
-  /** A group that gets writes. */
-  interface Target {
-
-    GroupWrites writes();
-
-    GroupReads reads();
-
-    /**
-     * Submits a write, and names it as the whole store does.
-     *
-     * @param way submits the write once
-     * @param waitsForLocks whether the write must be sent again while a transaction locks one of
-     *     its keys
-     */
-    Submitted submit(Function<Deadline, Submitted> way, boolean waitsForLocks, Deadline deadline);
-
-    /** Makes sure that the group holds a key, before a stream is read that cannot be read again. */
-    void checkOwns(byte[] key, Deadline deadline);
-
-    /** See {@link GroupWrites#stream}. */
-    Commit stream(Mutation.Put put, InputStream value, Duration timeout);
+  private Router(Router alone, RouteSource routes, StoreId storeId) {
+    this.owner = alone.owner;
+    this.group = alone.group;
+    this.scheduler = alone.scheduler;
+    this.threads = alone.threads;
+    this.observation = alone.observation;
+    this.skipped = alone.skipped;
+    this.oneRange = alone.oneRange;
+    this.routes = routes;
+    this.storeId = storeId;
+    this.transactions = new Transactions(this);
+    this.leases = new StoreLeases(this);
   }
+
+  /**
+   * A router that follows the catalog in this group.
+   *
+   * @param isSameStore false if only further groups hold the keys, so that this group stays a store
+   *     of its own
+   */
+  public Router following(RouteSource catalog, boolean isSameStore) {
+    return new Router(this, catalog, isSameStore ? storeId : storeId.sharded());
+  }
+
+  public KvClient client(Duration timeout) {
+    return new KvClient(this, threads, observation.times(), timeout, null);
+  }
+
+  // ---- calls ---------------------------------------------------------------------------------
 
   /** Makes a call in this thread, and again while a group answers that its keys have moved. */
-  <T extends @Nullable Object> T call(Deadline deadline, Function<Routing, T> call);
-
-  /** The asynchronous form of {@link #call}. */
-  <T extends @Nullable Object> CompletableFuture<T> callAsync(
-      Deadline deadline, Function<Routing, CompletableFuture<T>> call);
-
-  /** Whether a write may be sent again after an asynchronous call has returned. */
-  boolean resends();
-
-  /** The router of an asynchronous write that begins now. */
-  default Router ofAsyncWrite() {
-    return this;
+  <T extends @Nullable Object> T call(Deadline deadline, Function<Routing, T> call) {
+    for (int retries = 0; ; retries++) {
+      Routing routing = routes.current();
+      try {
+        return call.apply(routing);
+      } catch (UnavailableException | KeyLockedException e) {
+        if (!mayBeOfRoutes(e)) {
+          throw e;
+        }
+        Object unused =
+            Waiting.until(
+                deadline,
+                routes.awaitRetry(routing, e, retries, deadline),
+                UnavailableException::new);
+      }
+    }
   }
 
-  /** Finds one timestamp at which the groups of a range together show one state of it. */
-  TimestampSource timestamps();
+  /**
+   * The asynchronous form of {@link #call}. The first attempt begins before this method returns.
+   */
+  <T extends @Nullable Object> CompletableFuture<T> callAsync(
+      Deadline deadline, Function<Routing, CompletableFuture<T>> call) {
+    return callAsync(deadline, call, 0);
+  }
 
-  /** Completes on a thread that must not be held up. */
-  CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline);
+  private <T extends @Nullable Object> CompletableFuture<T> callAsync(
+      Deadline deadline, Function<Routing, CompletableFuture<T>> call, int retries) {
+    Routing routing = routes.current();
+    return call.apply(routing)
+        .exceptionallyCompose(
+            error ->
+                mayBeOfRoutes(error)
+                    ? routes
+                        .awaitRetry(routing, CompletionCause.of(error), retries, deadline)
+                        .thenCompose(due -> callAsync(deadline, call, retries + 1))
+                    : CompletableFuture.failedFuture(error));
+  }
 
-  /** See {@link GroupClient#watch}. */
-  Flow.Publisher<CommitEvent> watch(KeyRange range, long afterTs, @Nullable Duration progressEvery);
+  /* Only transactions over several groups lock keys. */
+  private static boolean mayBeOfRoutes(Throwable error) {
+    return WrongShardException.isReasonOf(error)
+        || CompletionCause.of(error) instanceof KeyLockedException;
+  }
 
-  Transactions transactions();
+  /** A {@link #call} that only reads. It closes a cursor or a stream that it drops. */
+  <T extends @Nullable Object> T read(Deadline deadline, Function<Routing, T> read) {
+    return call(
+        deadline,
+        routing -> {
+          if (routes.isOutdated(routing)) {
+            throw WrongShardException.forCaller();
+          }
+          try {
+            return counted(routing, read.apply(routing));
+          } catch (LargeValueException | ReadTimestampCompactedException e) {
+            throw counted(routing, e); // of a value that may have moved, too
+          }
+        });
+  }
 
-  StoreLeases leases();
+  /** The asynchronous form of {@link #read}. */
+  <T extends @Nullable Object> CompletableFuture<T> readAsync(
+      Deadline deadline, Function<Routing, CompletableFuture<T>> read) {
+    return callAsync(
+        deadline,
+        routing ->
+            routes.isOutdated(routing)
+                ? CompletableFuture.failedFuture(WrongShardException.forCaller())
+                : read.apply(routing)
+                    .handle(
+                        (found, error) -> {
+                          if (error == null) {
+                            return counted(routing, found);
+                          }
+                          Throwable why = CompletionCause.of(error);
+                          boolean isOfState =
+                              why instanceof LargeValueException
+                                  || why instanceof ReadTimestampCompactedException;
+                          throw new CompletionException(isOfState ? counted(routing, why) : why);
+                        }));
+  }
+
+  private <T extends @Nullable Object> T counted(Routing used, T found) {
+    if (!routes.isOutdatedAfterRead(used)) {
+      return found;
+    } else if (found instanceof MvccCursor cursor) {
+      cursor.close();
+    } else if (found instanceof LargeValue value) {
+      value.close();
+    }
+    throw WrongShardException.forCaller();
+  }
+
+  // ---- timestamps at which the groups of some keys show one state ----------------------------
+
+  @Override
+  public CompletableFuture<Long> find(ReadOptions options, Deadline deadline) {
+    return find(KeyRange.all(), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(KeyRange range, ReadOptions options, Deadline deadline) {
+    byte[] start = range.start();
+    KeyRange keys = range.isEmpty() ? KeyRange.only(start == null ? new byte[0] : start) : range;
+    return find(List.of(keys), options, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Long> find(
+      List<KeyRange> ranges, ReadOptions options, Deadline deadline) {
+    return options instanceof ReadOptions.At at
+        ? CompletableFuture.completedFuture(at.timestamp())
+        : readAsync(deadline, routing -> routing.timestampOf(ranges, options, deadline));
+  }
+
+  // ---- its parts -----------------------------------------------------------------------------
+
+  /** The only group, or the group that holds the catalog. */
+  public GroupClient group() {
+    return group;
+  }
+
+  /** The routes by which that group holds all keys. */
+  public OneRange oneRange() {
+    return oneRange;
+  }
+
+  public Scheduler scheduler() {
+    return scheduler;
+  }
+
+  public CallThreads threads() {
+    return threads;
+  }
+
+  public Observation observation() {
+    return observation;
+  }
+
+  RouteSource routes() {
+    return routes;
+  }
+
+  String owner() {
+    return owner;
+  }
+
+  SkippedTime skipped() {
+    return skipped;
+  }
+
+  /** Also tells this process's view of the store from others, by its identity. */
+  StoreId storeId() {
+    return storeId;
+  }
+
+  Transactions transactions() {
+    return transactions;
+  }
+
+  StoreLeases leases() {
+    return leases;
+  }
 
   /** The prefixes of the maps that were created on this store. */
-  MapPrefixes prefixes();
+  MapPrefixes prefixes() {
+    return prefixes;
+  }
 }

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.client;
 
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.txn.OpenTransaction;
-import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -54,13 +53,4 @@ public interface TransactionBackend<S, V extends TransactionView> {
 
   /** Creates the committer of one call. */
   Committer<V> committer();
-
-  /**
-   * The store whose writes are refused beside the body, see {@link
-   * io.kvorum.raft.internal.txn.RunningBody}.
-   */
-  Object store();
-
-  /** The store that the transactions read and write. */
-  StoreId storeId();
 }

@@ -17,7 +17,6 @@ import io.kvorum.raft.internal.runtime.UserCode;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.PendingWrite;
 import io.kvorum.raft.internal.txn.OpenTransaction;
-import io.kvorum.raft.internal.txn.RunningBody;
 import io.kvorum.raft.internal.txn.TransactionView;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -190,8 +189,7 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
       T result;
       try {
         turns.prepare(transaction);
-        result =
-            RunningBody.run(backend.store(), backend.storeId(), transaction.transaction(), body);
+        result = body.apply(transaction.transaction());
       } finally {
         transaction.end();
         turns.bodyTook(deadline.ticker().nanos() - begun);

@@ -64,10 +64,10 @@ final class UpdateCall {
   }
 
   /** The one group whose log can apply the whole write; null if it must be a transaction. */
-  Router.@Nullable Target target(Router.Routing routing) {
+  Routing.@Nullable Target target(Routing routing) {
     List<Mutation> keys = new ArrayList<>(mutations);
     updates.forEach(update -> keys.add(new Mutation.Delete(update.key())));
-    Router.Target target = routing.soleTarget(keys);
+    Routing.Target target = routing.soleTarget(keys);
     return target != null && suits(target.writes()) ? target : null;
   }
 

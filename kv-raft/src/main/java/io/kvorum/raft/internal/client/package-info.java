@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The one client. {@link io.kvorum.raft.internal.client.KvClient} checks, times, routes and retries
- * each call. Its {@link io.kvorum.raft.internal.client.Router} is constant for one group, and
- * follows the catalog for the sharded store. A {@link io.kvorum.raft.internal.client.GroupClient}
+ * each call. Its {@link io.kvorum.raft.internal.client.Router} goes by one range until the store is
+ * spread, and by the catalog from then on. A {@link io.kvorum.raft.internal.client.GroupClient}
  * reaches a group through a replica of this node, or over the network.
  */
 @NullMarked

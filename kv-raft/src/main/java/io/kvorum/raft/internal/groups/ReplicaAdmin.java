@@ -46,9 +46,9 @@ public final class ReplicaAdmin implements Replica.Attachment {
         new OperatorCalls(
             kv,
             source,
-            new Relocation(replica.largeReads(), replica.writes(), host.threads().users()),
+            new Relocation(replica.largeReads(), replica.writes(), host.threads().background()),
             replica::report,
-            host.threads().users(),
+            host.threads().background(),
             host.scheduler());
     calls.register(replica.dispatcher(), replica.readCalls());
   }

@@ -49,7 +49,7 @@ final class Failover {
   private final Scheduler scheduler;
   private final Serving serving;
   private final Supplier<Optional<String>> denial;
-  private final ToldRoutes routes;
+  private final ToldRoutes routes = new ToldRoutes();
   private final AtomicLong reached = new AtomicLong();
   private final Set<Search> open = ConcurrentHashMap.newKeySet();
 
@@ -71,7 +71,6 @@ final class Failover {
     this.links = links;
     this.scheduler = scheduler;
     this.serving = serving;
-    this.routes = new ToldRoutes(scheduler);
   }
 
   ToldRoutes routes() {

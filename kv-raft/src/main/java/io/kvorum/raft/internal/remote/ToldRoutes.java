@@ -1,27 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
-import io.kvorum.raft.internal.client.SpreadNews;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
-import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A client's knowledge of the routes, from the results of the first group. Thread-safe. */
-public final class ToldRoutes implements SpreadNews {
+public final class ToldRoutes {
 
-  private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-  private final Ticker ticker;
   private final CompletableFuture<Boolean> heard = new CompletableFuture<>();
   private final AtomicLong version = new AtomicLong();
-  private volatile long reportedNanos;
-
-  ToldRoutes(Ticker ticker) {
-    this.ticker = ticker;
-    this.reportedNanos = ticker.nanos() - CURRENT_NANOS;
-  }
 
   /** Notes a result, before its caller gets it. */
   void note(ResultProto result) {
@@ -30,9 +18,6 @@ public final class ToldRoutes implements SpreadNews {
     }
     if (result.getFactsCount() > 0) {
       long unused = version.accumulateAndGet(result.getRoutesVersion(), Math::max);
-      if (result.getFactsOrDefault("ready", "").startsWith("yes")) {
-        reportedNanos = ticker.nanos();
-      }
     }
   }
 
@@ -41,18 +26,8 @@ public final class ToldRoutes implements SpreadNews {
     return version.get();
   }
 
-  @Override
-  public CompletableFuture<?> heard() {
+  /** Completes when a result has told that the store is spread. */
+  public CompletableFuture<Boolean> spread() {
     return heard;
-  }
-
-  @Override
-  public boolean isSpread(long seenTs) {
-    return heard.isDone();
-  }
-
-  @Override
-  public boolean isCurrent() {
-    return ticker.nanos() - reportedNanos < CURRENT_NANOS;
   }
 }

@@ -17,7 +17,7 @@ import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.client.LargeReads;
-import io.kvorum.raft.internal.client.SingleGroup;
+import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.disk.StoreUse;
 import io.kvorum.raft.internal.health.CaughtUp;
 import io.kvorum.raft.internal.health.DiskUse;
@@ -107,7 +107,7 @@ public final class Replica {
   private final GroupReads groupReads;
   private final GroupOutcomes outcomes;
   private final CommitSource commits;
-  private final SingleGroup router;
+  private final Router router;
   private final KvClient kv;
   private final Dispatcher dispatcher;
   private final ReadCalls readCalls;
@@ -248,7 +248,7 @@ public final class Replica {
             call -> state.store(), submitter, readTimestamps, host.threads(), serving);
     this.commits = CommitSource.of(state.store());
     this.router =
-        new SingleGroup(
+        new Router(
             host.id(),
             new LocalGroup(this),
             new StoreId(server.group(), host.directory().identity()::history),
@@ -256,7 +256,7 @@ public final class Replica {
             host.threads(),
             state.observation(),
             settings.skipped());
-    this.kv = router.client(router, settings.requestTimeout());
+    this.kv = router.client(settings.requestTimeout());
     this.pauses = new WriteBarrier(server, submitter, state.store(), state.applied(), scheduler);
     this.maintenance =
         new Maintenance(
@@ -460,7 +460,7 @@ public final class Replica {
   }
 
   /** The group alone, for a client. */
-  public SingleGroup router() {
+  public Router router() {
     return router;
   }
 

@@ -150,7 +150,8 @@ final class Contender implements Committer<DistributedTransaction> {
             .exceptionallyCompose(
                 error ->
                     WrongShardException.isReasonOf(error)
-                        ? new Rerouting(shards)
+                        ? shards
+                            .routes()
                             .newer(shards.table(), submitted.deadline())
                             .thenCompose(
                                 table ->

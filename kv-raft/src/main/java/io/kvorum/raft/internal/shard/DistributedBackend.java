@@ -8,14 +8,12 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.Committer;
 import io.kvorum.raft.internal.client.GroupWrites;
-import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.client.TransactionBackend;
 import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.txn.DistributedTransaction;
 import io.kvorum.raft.internal.txn.OpenTransaction;
-import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.store.ArgumentChecks;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -43,17 +41,11 @@ final class DistributedBackend
     implements TransactionBackend<DistributedBackend.Start, DistributedTransaction> {
 
   private final Shards shards;
-  private final StoreId storeId;
+
   private final SettledBatches settled = new SettledBatches();
 
-  DistributedBackend(Shards shards, StoreId storeId) {
+  DistributedBackend(Shards shards) {
     this.shards = shards;
-    this.storeId = storeId;
-  }
-
-  @Override
-  public StoreId storeId() {
-    return shards.routedFirst().map(first -> first.transactions().storeId()).orElse(storeId);
   }
 
   /**
@@ -219,7 +211,8 @@ final class DistributedBackend
   }
 
   private CompletableFuture<Start> cut(Deadline deadline) {
-    return new RangeTimestamps(shards)
+    return shards
+        .router()
         .find(ReadOptions.linearizable(), deadline)
         .thenApply(ts -> new Start(shards.table(), ts));
   }
@@ -246,7 +239,8 @@ final class DistributedBackend
 
   /* Some keys are on their way: the body runs again where they are, or nearly so. */
   private CompletableFuture<Start> moved(Start start, Deadline deadline) {
-    return new Rerouting(shards)
+    return shards
+        .routes()
         .newer(start.table(), deadline)
         .thenCompose(
             table ->
@@ -281,10 +275,5 @@ final class DistributedBackend
   @Override
   public Committer<DistributedTransaction> committer() {
     return new Contender(shards, settled);
-  }
-
-  @Override
-  public Object store() {
-    return shards.routedFirst().<Object>map(SingleGroup::writes).orElse(shards);
   }
 }

@@ -51,6 +51,12 @@ final class MigrationScheduler {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int MOST_JOBS = 8;
 
+  /**
+   * No key leaves the first group for this time after it has got routes. A process of release 0.3
+   * relies on that: it cannot send an asynchronous write again until it has heard of the routes.
+   */
+  private static final long NOTICE_MILLIS = 3_000;
+
   /** For this time a group that has not answered is asked only by the moves of its own keys. */
   private static final Duration REST = Duration.ofSeconds(10);
 
@@ -258,11 +264,8 @@ final class MigrationScheduler {
 
   /* The next poll begins the move. */
   private boolean isJustSpread(RouteTable table) {
-    return shards
-        .routedFirst()
-        .map(first -> first.group().millis() - LogTime.millisOf(table.notes().spreadAt()))
-        .filter(age -> Math.abs(age) < SpreadingRouter.NOTICE_MILLIS)
-        .isPresent();
+    long age = shards.first().millis() - LogTime.millisOf(table.notes().spreadAt());
+    return table.hasFirst() && Math.abs(age) < NOTICE_MILLIS;
   }
 
   /* Guarded by this. */

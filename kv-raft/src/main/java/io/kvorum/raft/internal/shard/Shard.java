@@ -13,9 +13,8 @@ import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupReads;
 import io.kvorum.raft.internal.client.GroupWrites;
 import io.kvorum.raft.internal.client.LockRetries;
-import io.kvorum.raft.internal.client.Router;
+import io.kvorum.raft.internal.client.Routing;
 import io.kvorum.raft.internal.health.Counts;
-import io.kvorum.raft.internal.protocol.WrongShardException;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -42,7 +41,7 @@ record Shard(
     GroupReads past,
     Scheduler scheduler,
     Counts counts)
-    implements Router.Target {
+    implements Routing.Target {
 
   /** Finds the timestamps of its reads. */
   TimestampSource timestamps() {
@@ -71,17 +70,7 @@ record Shard(
       return writes().stream(put, value, timeout);
     } catch (OutcomeUnknownException e) {
       throw GroupIds.ofAll(e, this);
-    } catch (UnavailableException e) {
-      throw ofStream(e);
     }
-  }
-
-  /** The refusal of a value that came as a stream, which cannot be read again. */
-  static UnavailableException ofStream(UnavailableException e) {
-    return WrongShardException.isReasonOf(e)
-        ? new UnavailableException(
-            "the key has moved to another group while the value was sent; send it again", e)
-        : e;
   }
 
   /** Names the group in a transaction's id. */

@@ -16,6 +16,8 @@ import io.kvorum.raft.internal.backup.Archivable;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.KvClient;
+import io.kvorum.raft.internal.client.OneRange;
+import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
@@ -42,7 +44,7 @@ import java.util.function.ToLongFunction;
 public final class Sharding {
 
   /** The name of the first group in routes. No further group can have it. */
-  public static final String FIRST = "(first)";
+  public static final String FIRST = OneRange.FIRST;
 
   private static final long MOVING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final Duration ANSWER = Duration.ofSeconds(5);
@@ -52,8 +54,8 @@ public final class Sharding {
   private final Catalog catalog;
   private final Function<String, Optional<GroupClient>> replicas;
   private final Shards shards;
-  private final ShardRouter router;
-  private final FirstGroupRoutes firstRoutes;
+
+  private final CatalogRoutes firstRoutes;
   private final KvClient nodeKv;
   private final RangeTasks tasks;
   private final MigrationScheduler migrations;
@@ -89,13 +91,10 @@ public final class Sharding {
     this.copy = new RouteCopy(directory.resolve("routes"), opener);
     this.catalog = new Catalog(first.router().group(), copy, threads.background());
     this.replicas = replicas;
-    this.shards = new Shards(first.router(), catalog, replicas, elsewhere, numbers);
-    this.router = new ShardRouter(first.router(), shards, first.watches());
-    this.firstRoutes = new FirstGroupRoutes(first, catalog);
-    this.nodeKv =
-        first
-            .router()
-            .client(new SpreadingRouter(first.router(), firstRoutes, deadline -> router), timeout);
+    this.shards =
+        new Shards(first.router(), catalog, replicas, elsewhere, numbers, first.watches());
+    this.firstRoutes = new CatalogRoutes(shards, first.router(), first.watches(), true);
+    this.nodeKv = firstRoutes.router().client(timeout);
     this.tasks = new RangeTasks(first.server().self(), shards, first.seat().links());
     this.migrations = new MigrationScheduler(first.server().self(), shards, tasks);
     this.scheduler = scheduler;
@@ -181,7 +180,7 @@ public final class Sharding {
   }
 
   private void look() {
-    firstRoutes.look();
+    boolean unused = firstRoutes.isSpread(0);
     if (catalog.load().isPresent()) {
       hosting.run();
       migrations.look();
@@ -213,7 +212,7 @@ public final class Sharding {
 
   /** Finds moments of the groups that hold a range, for clients. */
   public TimestampSource timestampsOfAll() {
-    return router.timestamps();
+    return shards.router();
   }
 
   /** Whether a majority of a group's replicas answers, wherever they are. */
@@ -289,10 +288,8 @@ public final class Sharding {
 
   /** All groups as one store. */
   public ReplicatedKv kv() {
-    if (catalog.known().isEmpty()) {
-      Object unused = catalog.awaitNewest(scheduler.deadline(timeout));
-    }
-    return shards.table().hasFirst() ? nodeKv : first.router().client(router, timeout);
+    Router router = firstRoutes.ofAllGroups(scheduler.deadline(timeout));
+    return router == firstRoutes.router() ? nodeKv : router.client(timeout);
   }
 
   /** See {@link io.kvorum.raft.KvGroups#balance}. */

@@ -6,8 +6,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.client.GroupReads;
-import io.kvorum.raft.internal.client.SingleGroup;
-import io.kvorum.raft.internal.client.Transactions;
+import io.kvorum.raft.internal.client.Router;
 import io.kvorum.raft.internal.health.Counts;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.read.TimestampSource;
@@ -15,6 +14,7 @@ import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.watch.Subscriptions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +34,7 @@ final class Shards implements AutoCloseable {
   /** A group that takes longer to report its newest timestamp may be lost. */
   private static final long SILENT_MILLIS = 250;
 
-  private final SingleGroup first;
+  private final Router first;
   private final Catalog catalog;
   private final Function<String, Optional<GroupClient>> replicas;
   private final Function<String, RemoteGroup> elsewhere;
@@ -44,7 +44,8 @@ final class Shards implements AutoCloseable {
   private final Scheduler scheduler;
   private final Counts counts;
   private final CallThreads threads;
-  private final Transactions transactions;
+  private final DistributedBackend backend;
+  private final CatalogRoutes routes;
   private final Map<String, Shard> known = new ConcurrentHashMap<>();
   private final Map<String, RemoteGroup> far = new ConcurrentHashMap<>();
   private final TimestampSource globalTimestamps;
@@ -58,11 +59,12 @@ final class Shards implements AutoCloseable {
    * @param numbers the number by which the id of a transaction names a group
    */
   Shards(
-      SingleGroup first,
+      Router first,
       Catalog catalog,
       Function<String, Optional<GroupClient>> replicas,
       Function<String, RemoteGroup> elsewhere,
-      ToLongFunction<String> numbers) {
+      ToLongFunction<String> numbers,
+      Subscriptions subscriptions) {
     this.catalog = catalog;
     this.first = first;
     this.replicas =
@@ -77,11 +79,8 @@ final class Shards implements AutoCloseable {
     this.lockResolver = new LockResolver(this::byNumber, catalog::newest, threads.background());
     this.recovery =
         new TransactionRecovery(this::byNumber, this::isRetired, lockResolver, first.scheduler());
-    this.transactions =
-        new Transactions(
-            new DistributedBackend(this, first.transactions().storeId().sharded()),
-            threads,
-            first.observation().counts());
+    this.backend = new DistributedBackend(this);
+    this.routes = new CatalogRoutes(this, first, subscriptions, false);
     this.globalTimestamps = new GlobalTimestamps(this::all, this::count, lockResolver, scheduler);
     this.snapshots =
         new Snapshots(
@@ -127,9 +126,9 @@ final class Shards implements AutoCloseable {
                     "no routes are defined: no group holds the keys yet", null));
   }
 
-  /** The first group, if it has routes: then its store and the sharded store are the same. */
-  Optional<SingleGroup> routedFirst() {
-    return table().hasFirst() ? Optional.of(first) : Optional.empty();
+  /** The group that holds the catalog. */
+  GroupClient first() {
+    return first.group();
   }
 
   Catalog catalog() {
@@ -278,8 +277,17 @@ final class Shards implements AutoCloseable {
     return known.values().stream().mapToLong(Shard::lastCommitTs).max().orElse(0);
   }
 
-  Transactions transactions() {
-    return transactions;
+  DistributedBackend backend() {
+    return backend;
+  }
+
+  /** The routes of these groups, whether or not the first group is among them. */
+  CatalogRoutes routes() {
+    return routes;
+  }
+
+  Router router() {
+    return routes.router();
   }
 
   TimestampPush pushes() {

@@ -39,7 +39,7 @@
  *
  * <p><b>The first group</b> is a store of its own, unless it gets the first routes with all keys.
  * Then it is a group like the others, and its clients change over, see {@link
- * io.kvorum.raft.internal.shard.SpreadingRouter}.
+ * io.kvorum.raft.internal.shard.CatalogRoutes}.
  *
  * <p><b>A group without keys</b> can be retired, see {@link
  * io.kvorum.raft.internal.shard.Retirement}.

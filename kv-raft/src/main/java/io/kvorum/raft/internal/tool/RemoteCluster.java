@@ -9,7 +9,6 @@ import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.blob.LocalBlobs;
 import io.kvorum.raft.internal.blob.NodeBlobs;
 import io.kvorum.raft.internal.client.Router;
-import io.kvorum.raft.internal.client.SingleGroup;
 import io.kvorum.raft.internal.client.WriteLimits;
 import io.kvorum.raft.internal.health.Observation;
 import io.kvorum.raft.internal.node.GroupProfile;
@@ -26,8 +25,7 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.shard.ShardRouter;
-import io.kvorum.raft.internal.shard.SpreadingRouter;
+import io.kvorum.raft.internal.shard.CatalogRoutes;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.txn.StoreId;
@@ -41,7 +39,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -101,13 +98,12 @@ public final class RemoteCluster implements AutoCloseable {
   // written under this
   private final Map<String, RemoteGroup> further = new ConcurrentHashMap<>();
   private volatile @Nullable RemoteGroup first;
-  private volatile @Nullable ShardRouter sharded;
+  private volatile @Nullable CatalogRoutes routes;
 
   private volatile boolean closed;
 
   // guarded by this
-  private final Map<RemoteGroup, SingleGroup> routers = new HashMap<>();
-  private @Nullable Router whole;
+  private final Map<RemoteGroup, Router> routers = new HashMap<>();
 
   /**
    * For a command: connects to the first of these nodes that answers, of any cluster. That node is
@@ -245,10 +241,10 @@ public final class RemoteCluster implements AutoCloseable {
   /* Also while no call is made: the members may be replaced one by one, the seeds among them. */
   private void look() {
     groups().forEach(RemoteGroup::look);
-    ShardRouter router = sharded;
+    CatalogRoutes followed = routes;
     RemoteGroup catalog = first;
-    if (router != null && catalog != null) { // a group that is gone could not send it there
-      router.follow(catalog.routes().version());
+    if (followed != null && catalog != null) { // a group that is gone could not send it there
+      followed.follow(catalog.routes().version());
     }
   }
 
@@ -317,15 +313,19 @@ public final class RemoteCluster implements AutoCloseable {
     if (contact != null) {
       remote.awaitLevel(scheduler.deadline(settings.timeout()));
     }
-    SingleGroup router = router(remote, group);
-    return router.client(group == null ? whole(router, remote) : router, settings.timeout());
+    return (group == null ? routes().router() : router(remote, group)).client(settings.timeout());
   }
 
-  private synchronized Router whole(SingleGroup alone, RemoteGroup remote) {
-    Router kept = whole;
+  private synchronized CatalogRoutes routes() {
+    CatalogRoutes kept = routes;
     if (kept == null) {
-      kept = new SpreadingRouter(alone, remote.routes(), this::shardRouter);
-      whole = kept;
+      kept =
+          CatalogRoutes.ofClient(
+              router(first(), null),
+              this::further,
+              name -> NodeSettings.groupId(cluster, name).getMostSignificantBits(),
+              context.subscriptions());
+      routes = kept;
     }
     return kept;
   }
@@ -336,30 +336,8 @@ public final class RemoteCluster implements AutoCloseable {
    * @throws UnavailableException if no routes are defined
    */
   public ReplicatedKv sharded() {
-    ShardRouter router = shardRouter(scheduler.deadline(settings.timeout()));
-    return router.hasFirst() ? kv(null) : router(first(), null).client(router, settings.timeout());
-  }
-
-  private ShardRouter shardRouter(Deadline deadline) {
-    SingleGroup catalog = router(first(), null);
-    ShardRouter router = sharded;
-    if (router == null) { // it waits for the catalog, so not under the lock
-      router =
-          keep(
-              ShardRouter.ofClient(
-                  catalog,
-                  this::further,
-                  name -> NodeSettings.groupId(cluster, name).getMostSignificantBits(),
-                  context.subscriptions(),
-                  deadline));
-    }
-    return router;
-  }
-
-  private synchronized ShardRouter keep(ShardRouter made) {
-    ShardRouter kept = Objects.requireNonNullElse(sharded, made);
-    sharded = kept;
-    return kept;
+    Router router = routes().ofAllGroups(scheduler.deadline(settings.timeout()));
+    return router == routes().router() ? kv(null) : router.client(settings.timeout());
   }
 
   /** As {@link io.kvorum.raft.KvGroups#backup}, into a folder of this host. */
@@ -376,7 +354,7 @@ public final class RemoteCluster implements AutoCloseable {
     return settings.valueBytes();
   }
 
-  private synchronized SingleGroup router(RemoteGroup remote, @Nullable String name) {
+  private synchronized Router router(RemoteGroup remote, @Nullable String name) {
     StoreId store =
         name == null
             ? new StoreId(NodeSettings.idOf(cluster), known::history)
@@ -384,7 +362,7 @@ public final class RemoteCluster implements AutoCloseable {
     return routers.computeIfAbsent(
         remote,
         missing ->
-            new SingleGroup(
+            new Router(
                 id, remote, store, scheduler, context.threads(), observation, new SkippedTime()));
   }
 

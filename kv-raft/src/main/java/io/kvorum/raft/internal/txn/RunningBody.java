@@ -12,19 +12,18 @@ import org.jspecify.annotations.Nullable;
  * write, and if it has read the keys that it writes that way, it is in conflict with itself until
  * its deadline.
  *
- * @param node whose transaction it is
+ * @param store whose transaction it is; each node and client has its own object for a store
  * @param outer the body that has begun this transaction, of another node; null if there is none
  */
-public record RunningBody(
-    Object node, StoreId store, Transaction transaction, @Nullable RunningBody outer) {
+public record RunningBody(StoreId store, Transaction transaction, @Nullable RunningBody outer) {
 
   private static final ThreadLocal<@Nullable RunningBody> INNERMOST = new ThreadLocal<>();
 
   /** Runs a body in this thread. */
   public static <T extends @Nullable Object> T run(
-      Object node, StoreId store, Transaction transaction, Function<Transaction, T> body) {
+      StoreId store, Transaction transaction, Function<Transaction, T> body) {
     RunningBody outer = INNERMOST.get();
-    INNERMOST.set(new RunningBody(node, store, transaction, outer));
+    INNERMOST.set(new RunningBody(store, transaction, outer));
     try {
       return body.apply(transaction);
     } finally {
@@ -55,9 +54,9 @@ public record RunningBody(
    * @param call the name of the method that would write
    * @throws IllegalStateException if a body of this node runs in this thread
    */
-  public static void refuseWrite(Object node, String call) {
+  public static void refuseWrite(StoreId store, String call) {
     for (RunningBody body = INNERMOST.get(); body != null; body = body.outer) {
-      if (body.node == node) {
+      if (body.store == store) {
         throw new IllegalStateException(
             call
                 + " was called on the store inside the body of a transaction, which may run again"

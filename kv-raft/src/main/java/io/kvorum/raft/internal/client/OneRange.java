@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.client;
+
+import io.kvorum.api.CommitEvent;
+import io.kvorum.api.KeyRange;
+import io.kvorum.api.Mutation;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.RequestId;
+import io.kvorum.api.RequestOutcome;
+import io.kvorum.raft.internal.client.GroupWrites.Submitted;
+import io.kvorum.raft.internal.health.Counts;
+import io.kvorum.raft.internal.runtime.CallThreads;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The routes of a store that is not spread: one group holds the one range of all keys. */
+public final class OneRange implements Routing, Routing.Target, RouteSource {
+
+  /** The name of that group. It keeps the name when the store is spread. */
+  public static final String FIRST = "(first)";
+
+  private final GroupClient group;
+  private final GroupBackend backend;
+  private final Scheduler scheduler;
+  private final Counts counts;
+
+  OneRange(GroupClient group, CallThreads threads, Scheduler scheduler, Counts counts) {
+    this.group = group;
+    this.backend = new GroupBackend(group, threads.background());
+    this.scheduler = scheduler;
+    this.counts = counts;
+  }
+
+  @Override
+  public Routing current() {
+    return this;
+  }
+
+  @Override
+  public CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline) {
+    return group.outcomes().outcomeOf(id, deadline);
+  }
+
+  @Override
+  public Flow.Publisher<CommitEvent> watch(
+      KeyRange range, long afterTs, @Nullable Duration progressEvery) {
+    return group.watch(range, afterTs, progressEvery);
+  }
+
+  @Override
+  public Target targetOf(byte[] key) {
+    return this;
+  }
+
+  @Override
+  public Target soleTarget(List<Mutation> mutations) {
+    return this;
+  }
+
+  @Override
+  public List<String> groupsOf(KeyRange range) {
+    return List.of(FIRST);
+  }
+
+  @Override
+  public GroupWrites writesOf(String name) {
+    return group.writes();
+  }
+
+  @Override
+  public GroupReads readsOf(byte[] key, ReadOptions options) {
+    return group.reads();
+  }
+
+  @Override
+  public List<Piece> pieces(KeyRange range, ReadOptions options) {
+    return List.of(new Piece(range, this, group.reads()));
+  }
+
+  @Override
+  public CompletableFuture<Long> timestampOf(
+      List<KeyRange> keys, ReadOptions options, Deadline deadline) {
+    group.serving().check();
+    return group.timestamps().find(options, deadline);
+  }
+
+  @Override
+  public TransactionBackend<?, ?> backend() {
+    return backend;
+  }
+
+  @Override
+  public GroupWrites writes() {
+    return group.writes();
+  }
+
+  @Override
+  public GroupReads reads() {
+    return group.reads();
+  }
+
+  @Override
+  public Submitted submit(
+      Function<Deadline, Submitted> way, boolean waitsForLocks, Deadline deadline) {
+    return waitsForLocks
+        ? new LockRetries(way, deadline, scheduler, counts).submit()
+        : way.apply(deadline);
+  }
+
+  /* A client asks for the level anyway, and the answer tells whether the store is spread. */
+  @Override
+  public void checkOwns(byte[] key, Deadline deadline) {
+    if (!group.isLocal()) {
+      group.writes().askLevel(deadline);
+    }
+  }
+}
