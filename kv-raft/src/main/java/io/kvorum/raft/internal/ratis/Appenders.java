@@ -179,10 +179,12 @@ public final class Appenders implements RpcType {
 
     /*
      * Ratis takes a learner for a newcomer as long as this leader leads, and likewise a voter whose
-     * appender has failed once. Each later addition of a member would wait for it.
+     * appender has failed once. Each later addition of a member would wait for it. A new learner is
+     * settled at once, too: no quorum counts it, so it is added first and gets its copy afterwards.
      */
     private void settle() {
-      if (!isSettled && isMember()) {
+      if (!isSettled
+          && (isMember() || getFollower().getPeer().getStartupRole() == RaftPeerRole.LISTENER)) {
         isSettled = true;
         if (getLeaderState().isFollowerBootstrapping(getFollower())) {
           // Not on this thread: a leader that steps down waits for it under that monitor.
@@ -193,6 +195,8 @@ public final class Appenders implements RpcType {
 
     private void catchUpInRatis() {
       synchronized (getServer()) { // as Ratis does while it judges newcomers
+        // Queues a check of the change under way, which runs when this monitor is free.
+        getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         RatisInternals.catchUp(getFollower());
       }
     }
