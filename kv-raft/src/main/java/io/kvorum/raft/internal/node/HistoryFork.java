@@ -58,19 +58,18 @@ public final class HistoryFork {
   public static void begin(
       CheckpointableStore store, Path root, String cluster, Scheduler scheduler)
       throws IOException {
-    begin(store, root, cluster, store.lastCommitTs(), scheduler);
+    begin(store, root, cluster, store.lastCommitTs(), List.of(), scheduler);
   }
 
   /**
-   * Begins a history for one of several groups.
+   * Begins a history for a restored group, which may be one of several.
    *
    * @param momentTs of all groups; a quiet group has left nothing out between its last commit and
    *     this moment
+   * @param changes the first requests of the new history
    */
-  static void begin(
-      CheckpointableStore store, Path root, String cluster, long momentTs, Scheduler scheduler)
-      throws IOException {
-    List<Request> ends = new ArrayList<>();
+  static void begin(CheckpointableStore store, Path root, String cluster, long momentTs, List<Request> changes, Scheduler scheduler) throws IOException {
+    List<Request> ends = new ArrayList<>(changes);
     StateReads.prepared(store).forEach(id -> ends.add(new Request.Abort(id)));
     StateReads.unsettled(store, Integer.MAX_VALUE).forEach(id -> ends.add(new Request.Settled(id)));
     fork(store, root, momentTs, 0, ends, scheduler);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import io.kvorum.raft.internal.placement.PlacementCatalog;
+import io.kvorum.fsm.wire.Request;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
@@ -167,10 +170,17 @@ public final class RestoredDirectory {
           store,
           root,
           settings.cluster(),
-          isOfMany ? upTo : last.timestamp(),
-          settings.scheduler());
+          isOfMany ? upTo : last.timestamp(), forgetPlacement(store), settings.scheduler());
       return last;
     }
+  }
+
+  /* The new cluster has other nodes. Its placement adopts the groups that were restored. */
+  private static List<Request> forgetPlacement(CheckpointableStore store) {
+    return StateReads.placement(store).stream()
+        .map(stored -> PlacementCatalog.decode(stored.version(), stored.content()))
+        .<Request>map(old -> new Request.Routes(old.version(), old.settingsOnly().toByteArray(), true))
+        .toList();
   }
 
   /* The lock's file last: without it, a start would take the rest for whole. */

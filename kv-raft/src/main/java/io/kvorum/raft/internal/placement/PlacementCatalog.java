@@ -37,6 +37,11 @@ public record PlacementCatalog(long version, PlacementProto content) {
         : Duration.ofMillis(content.getRepairMillis());
   }
 
+  /** The content without all that is about nodes and groups, and without a pause. */
+  public PlacementProto settingsOnly() {
+    return PlacementProto.newBuilder().setRepairMillis(content.getRepairMillis()).build();
+  }
+
   /** The groups that are placed, by name. */
   public SortedMap<String, PlacementProto.Group> groups() {
     return new TreeMap<>(content.getGroupsMap());
