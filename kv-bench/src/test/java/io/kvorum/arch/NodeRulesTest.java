@@ -64,7 +64,11 @@ final class NodeRulesTest {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
-            INTERNAL + "shard", INTERNAL + "placement", INTERNAL + "backup", INTERNAL + "groups")
+            INTERNAL + "shard",
+            INTERNAL + "placement",
+            INTERNAL + "cluster",
+            INTERNAL + "backup",
+            INTERNAL + "groups")
         .check(RAFT);
   }
 

@@ -2,6 +2,7 @@
 package io.kvorum.raft;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.cluster.ClusterView;
 import io.kvorum.raft.internal.placement.Layout;
 import io.kvorum.store.ArgumentChecks;
 import java.util.Collection;
@@ -9,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** The nodes and groups of a cluster at one moment, from {@link KvCluster#status}. Immutable. */
@@ -19,11 +21,15 @@ public final class ClusterStatus {
   private final String activity;
   private final boolean isPaused;
 
-  ClusterStatus(List<Node> nodes, List<Group> groups, String activity, boolean isPaused) {
-    this.nodes = List.copyOf(nodes);
-    this.groups = List.copyOf(groups);
-    this.activity = activity;
-    this.isPaused = isPaused;
+  ClusterStatus(ClusterView view) {
+    List<Layout.Group> all = view.groups();
+    this.nodes =
+        view.nodes().entrySet().stream()
+            .map(node -> new Node(node.getKey(), node.getValue(), view, all))
+            .toList();
+    this.groups = all.stream().map(group -> new Group(group, view.wanted(group))).toList();
+    this.activity = view.activity();
+    this.isPaused = view.catalog().content().getPaused();
   }
 
   /** All nodes, in the order of their ids. */
@@ -106,21 +112,18 @@ public final class ClusterStatus {
     private final List<String> votesIn;
     private final List<String> neededBy;
 
-    Node(
-        String id,
-        String address,
-        String zone,
-        boolean isUp,
-        boolean isDrained,
-        List<String> votesIn,
-        List<String> neededBy) {
+    Node(String id, String address, ClusterView view, List<Layout.Group> groups) {
       this.id = id;
       this.address = address;
-      this.zone = zone;
-      this.isUp = isUp;
-      this.isDrained = isDrained;
-      this.votesIn = votesIn;
-      this.neededBy = neededBy;
+      this.zone = view.catalog().content().getZonesOrDefault(id, "");
+      this.isUp = view.hasAnswered(id);
+      this.isDrained = view.catalog().content().containsDrained(id);
+      this.votesIn = names(groups, group -> group.voters().contains(id));
+      this.neededBy = names(groups, group -> !group.survives(id));
+    }
+
+    private static List<String> names(List<Layout.Group> groups, Predicate<Layout.Group> test) {
+      return groups.stream().filter(test).map(Layout.Group::name).toList();
     }
 
     /** Its name. */

@@ -4,24 +4,17 @@ package io.kvorum.raft;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.api.WriteConflictException;
 import io.kvorum.fsm.interpret.FeatureLevel;
+import io.kvorum.raft.internal.cluster.PlacementControl;
+import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.placement.PlacementCatalog;
-import io.kvorum.raft.internal.placement.PlacementPlan;
-import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
 
 /**
  * The state of the whole cluster, and the controls of the loop that places its replicas. Any node
@@ -42,22 +35,16 @@ import java.util.function.UnaryOperator;
  */
 public final class KvCluster {
 
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final Duration SHORTEST_DELAY = Duration.ofSeconds(1);
-  private static final Duration LONGEST_DELAY = Duration.ofDays(365);
-
   private final Host host;
   private final Replica first;
-  private final Placement placement;
-  private final Sharding sharding;
-  private final PlacementLoop loop;
+  private final Reconciler reconciler;
+  private final PlacementControl control;
 
-  KvCluster(Host host, Replica first, Placement placement, Sharding sharding, PlacementLoop loop) {
+  KvCluster(Host host, Replica first, Reconciler reconciler, PlacementControl control) {
     this.host = host;
     this.first = first;
-    this.placement = placement;
-    this.sharding = sharding;
-    this.loop = loop;
+    this.reconciler = reconciler;
+    this.control = control;
   }
 
   /**
@@ -66,7 +53,7 @@ public final class KvCluster {
    */
   public ClusterStatus status() {
     first.state().serving().check();
-    return placement.survey(sharding.knownPlacement()).status();
+    return new ClusterStatus(reconciler.monitor().poll());
   }
 
   /**
@@ -74,7 +61,7 @@ public final class KvCluster {
    * the loop, as the leader of the first group. Never blocks.
    */
   public Optional<ClusterStatus> lastStatus() {
-    return loop.newest();
+    return reconciler.newest().map(ClusterStatus::new);
   }
 
   /**
@@ -90,7 +77,7 @@ public final class KvCluster {
    * </ul>
    */
   public SortedMap<String, Long> steps() {
-    return loop.counts();
+    return reconciler.counts();
   }
 
   /**
@@ -104,52 +91,7 @@ public final class KvCluster {
    *     one
    */
   public void createGroup(String name, Duration timeout) {
-    KvGroups.checkName(name);
-    Deadline deadline = host.scheduler().deadline(timeout);
-    checkPlaced();
-    Object unused = sharding.placement(deadline); // brings the routes up to date, too
-    sharding.checkNotRetired(name);
-    while (!isEntered(name, deadline)) {
-      pause(
-          deadline,
-          "group " + name + " was not created, because a node is silent or none takes replicas");
-    }
-    while (!placement.survey(sharding.knownPlacement()).group(name).hasQuorum()) {
-      pause(deadline, "group " + name + " has no leader yet");
-    }
-  }
-
-  /* A silent node could have a group of this name that was made by hand. */
-  private boolean isEntered(String name, Deadline deadline) {
-    return change(
-            deadline,
-            (catalog) -> {
-              PlacementProto.Builder next = catalog.content().toBuilder();
-              if (next.containsGroups(name)) {
-                return next;
-              }
-              Survey survey = placement.survey(catalog);
-              List<Census.View> found = survey.census().named(name);
-              if (found.size() > 1) {
-                throw new GroupExistsException(
-                    "several groups are named " + name + ": remove all but one");
-              }
-              PlacementProto.Group.Builder group =
-                  PlacementProto.Group.newBuilder().putAllVoters(survey.addresses(name));
-              boolean isRouted = sharding.knownGroups().contains(name); // and so unique
-              if (!isRouted && !survey.census().told().containsAll(survey.members().keySet())) {
-                return next;
-              } else if (found.isEmpty() && !isRouted) {
-                group.setFounding(true);
-                PlacementPlan.founders(survey.layout(node -> false))
-                    .forEach(
-                        node ->
-                            group.putVoters(
-                                node, Objects.requireNonNull(survey.members().get(node))));
-              }
-              return group.getVotersCount() == 0 ? next : next.putGroups(name, group.build());
-            })
-        .containsGroups(name);
+    control.createGroup(name, timeout);
   }
 
   /**
@@ -164,49 +106,13 @@ public final class KvCluster {
    */
   public void drain(String node, Duration timeout) {
     ArgumentChecks.notNull(node, "node");
-    drain(List.of(node), timeout);
-  }
-
-  /** The same for several nodes, none of which gets a replica of another one. */
-  void drain(List<String> nodes, Duration timeout) {
-    Deadline deadline = host.scheduler().deadline(timeout);
-    checkPlaced();
-    nodes.forEach(this::checkNode);
-    PlacementProto unused =
-        change(
-            deadline,
-            catalog -> {
-              PlacementProto.Builder next = catalog.content().toBuilder();
-              nodes.forEach(node -> next.putDrained(node, true));
-              return next;
-            });
-    for (String node : nodes) {
-      awaitDrained(node, deadline);
-    }
-  }
-
-  /* A copy that is on its way to the node could still make it a voter. */
-  private void awaitDrained(String node, Deadline deadline) {
-    while (true) {
-      ClusterStatus status = status();
-      List<String> left =
-          status.groups().stream()
-              .filter(
-                  group ->
-                      group.voters().contains(node) || group.incoming().equals(Optional.of(node)))
-              .map(group -> group.name().isEmpty() ? "the first group" : group.name())
-              .toList();
-      if (left.isEmpty()) {
-        return;
-      }
-      pause(deadline, node + " still votes in " + left + " (placement: " + status.activity() + ")");
-    }
+    control.drain(List.of(node), false, timeout);
   }
 
   /** Lets a drained node have replicas again. Does nothing for any other name. */
   public void undrain(String node) {
     ArgumentChecks.notNull(node, "node");
-    change(next -> next.removeDrained(node));
+    control.undrain(node);
   }
 
   /**
@@ -214,30 +120,21 @@ public final class KvCluster {
    * that is added or removed by hand meanwhile keeps its data.
    */
   public void pause() {
-    change(next -> next.setPaused(true));
+    control.setPaused(true);
   }
 
   /** Ends a {@link #pause}. */
   public void resume() {
-    change(next -> next.setPaused(false));
+    control.setPaused(false);
   }
 
   /**
-   * Sets how long a node may be silent before its replicas are replaced: 1 s to 365 days, 5 minutes
-   * by default. The time begins anew when the first group gets another leader.
+   * Sets how long a node may be silent, or a replica may have failed, before it is replaced: 1 s to
+   * 365 days, 5 minutes by default. A new leader of the first group counts from its election.
    */
   public void setRepairDelay(Duration delay) {
     ArgumentChecks.notNull(delay, "delay");
-    if (delay.compareTo(SHORTEST_DELAY) < 0 || delay.compareTo(LONGEST_DELAY) > 0) {
-      throw new InvalidArgumentException(
-          "the repair delay is "
-              + delay
-              + ", allowed are "
-              + SHORTEST_DELAY
-              + " to "
-              + LONGEST_DELAY);
-    }
-    change(next -> next.setRepairMillis(delay.toMillis()));
+    control.setRepairDelay(delay);
   }
 
   /**
@@ -248,13 +145,7 @@ public final class KvCluster {
    */
   public void setZone(String zone) {
     ArgumentChecks.notNull(zone, "zone");
-    if (!zone.matches("[A-Za-z0-9._-]{1,64}")) {
-      throw new InvalidArgumentException(
-          "zone \""
-              + zone
-              + "\" is invalid: 1 to 64 letters, digits, '-', '_' and '.' are allowed");
-    }
-    change(next -> next.putZones(host.id(), zone));
+    control.setZone(host.id(), zone);
   }
 
   /**
@@ -284,64 +175,6 @@ public final class KvCluster {
               + FeatureLevel.FIRST
               + " to "
               + FeatureLevel.NEWEST);
-    }
-  }
-
-  /** Has the catalog name this node as the only voter of a group that it restores. */
-  void placeAlone(String name) {
-    if (host.settings().replicas() > 0) {
-      PlacementProto.Group alone =
-          PlacementProto.Group.newBuilder()
-              .putVoters(host.id(), host.settings().self().address())
-              .build();
-      change(next -> next.putGroups(name, alone));
-    }
-  }
-
-  private void checkNode(String node) {
-    if (!first.seat().members().known().containsKey(node)) {
-      boolean unused = status().canStop(node); // a further group may still count it
-    }
-  }
-
-  private void checkPlaced() {
-    first.state().serving().check();
-    if (host.settings().replicas() == 0) {
-      throw new InvalidArgumentException(
-          "node " + host.id() + " places no replicas: start all nodes with replicas(count)");
-    }
-  }
-
-  private void change(UnaryOperator<PlacementProto.Builder> edit) {
-    checkPlaced();
-    PlacementProto unused =
-        change(
-            host.scheduler().deadline(host.settings().requestTimeout()),
-            catalog -> edit.apply(catalog.content().toBuilder()));
-  }
-
-  private PlacementProto change(
-      Deadline deadline, Function<PlacementCatalog, PlacementProto.Builder> edit) {
-    while (true) {
-      PlacementCatalog catalog = sharding.placement(deadline);
-      PlacementProto next = edit.apply(catalog).build();
-      try {
-        if (!next.equals(catalog.content())) {
-          sharding.replacePlacement(new PlacementCatalog(catalog.version(), next), deadline);
-        }
-        return next;
-      } catch (WriteConflictException e) {
-        pause(deadline, "the catalog of placement is changed by others all the time");
-      }
-    }
-  }
-
-  private static void pause(Deadline deadline, String why) {
-    deadline
-        .ticker()
-        .pause(Math.min(POLL_NANOS, deadline.remainingNanos()), "while replicas were placed");
-    if (deadline.hasPassed()) {
-      throw new UnavailableException(why, null);
     }
   }
 }

@@ -19,12 +19,13 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.backup.GroupsBackup;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Restore;
+import io.kvorum.raft.internal.cluster.PlacementControl;
+import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.groups.ReplicaAdmin;
 import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.hosting.Replicas;
@@ -53,8 +54,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The groups that a node hosts beside its first one. They share its port, its threads and its disk
@@ -81,14 +80,12 @@ public final class KvGroups {
    */
   public static final String FIRST = Sharding.FIRST;
 
-  private static final Logger LOG = LoggerFactory.getLogger(KvGroups.class);
-
   private final Host host;
   private final Replica first;
   private final Replicas replicas;
   private final Sharding sharding;
-  private final Placement placement;
-  private final PlacementLoop loop;
+  private final Reconciler reconciler;
+  private final PlacementControl control;
   private final KvCluster cluster;
   private final ReplicaAdmin firstAdmin;
   private final Object restoring = new Object(); // taken before a change of the replicas
@@ -110,18 +107,10 @@ public final class KvGroups {
             host.scheduler(),
             host.threads(),
             host.settings().requestTimeout());
-    this.placement =
-        new Placement(
-            host,
-            first,
-            first.seat().links(),
-            replicas.further(),
-            sharding,
-            view -> replicas.takeUp(view.group(), view.members()),
-            host.answerers());
-    this.loop = new PlacementLoop(host, first, this, placement, sharding);
-    this.cluster = new KvCluster(host, first, placement, sharding, loop);
-    sharding.register(this::followCatalog);
+    this.reconciler = new Reconciler(host, replicas, sharding);
+    this.control = new PlacementControl(host, first, sharding, reconciler.monitor());
+    this.cluster = new KvCluster(host, first, reconciler, control);
+    sharding.register();
     this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSpread);
   }
 
@@ -134,8 +123,8 @@ public final class KvGroups {
     return firstAdmin;
   }
 
-  Placement placement() {
-    return placement;
+  Reconciler reconciler() {
+    return reconciler;
   }
 
   Replicas replicas() {
@@ -145,8 +134,7 @@ public final class KvGroups {
   /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
   void start() {
     sharding.start();
-    placement.start();
-    loop.start();
+    reconciler.start();
   }
 
   Sharding sharding() {
@@ -155,6 +143,10 @@ public final class KvGroups {
 
   KvCluster cluster() {
     return cluster;
+  }
+
+  PlacementControl control() {
+    return control;
   }
 
   /* One handle for each start of a replica. */
@@ -202,19 +194,7 @@ public final class KvGroups {
               + ", they are "
               + members);
     }
-    return handle(
-        replicas.exclusively(
-            () -> {
-              checkMayStart(name);
-              Optional<Census.View> existing =
-                  replicas.wouldStartEmpty(name)
-                      ? placement.existing(name, given.keySet())
-                      : Optional.empty();
-              return existing
-                  .filter(view -> !view.members().keySet().equals(given.keySet()))
-                  .map(view -> replicas.join(name, view.members()))
-                  .orElseGet(() -> replicas.found(name, members));
-            }));
+    return handle(reconciler.add(name, members));
   }
 
   /**
@@ -229,32 +209,7 @@ public final class KvGroups {
    */
   public KvGroup join(String name) {
     checkName(name);
-    return handle(
-        replicas.exclusively(
-            () -> {
-              checkMayStart(name);
-              // A replica that was added while the group could not be reached does not ask to be
-              // taken in.
-              if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
-                Optional<Census.View> view = placement.withoutSelf(name);
-                if (view.isPresent()) {
-                  replicas.unload(name);
-                  return replicas.join(name, view.get().members());
-                }
-              }
-              return replicas.join(name);
-            }));
-  }
-
-  private void checkMayStart(String name) {
-    replicas.checkOpen();
-    sharding.checkNotRetired(name);
-  }
-
-  /** Joins a group whose members are known. */
-  void join(Census.View view) {
-    checkMayStart(view.group());
-    HostedReplica unused = replicas.join(view.group(), view.members());
+    return handle(reconciler.join(name));
   }
 
   /**
@@ -279,7 +234,7 @@ public final class KvGroups {
   private Optional<HostedReplica> answering(String name) {
     return replicas
         .find(name)
-        .filter(hosted -> !placement.isMoving(hosted))
+        .filter(hosted -> !reconciler.monitor().isMoving(hosted))
         .filter(hosted -> hosted.running().filter(own -> !own.getsData()).isPresent());
   }
 
@@ -339,25 +294,7 @@ public final class KvGroups {
    */
   public void remove(String name, boolean deleteData) {
     checkName(name);
-    replicas.runExclusively(
-        () -> {
-          HostedReplica group = replicas.get(name);
-          if (!group.isRemoved() && sharding.isRouted(name)) {
-            throw new InvalidArgumentException(
-                "group " + name + " has routes: it holds a part of the sharded store");
-          }
-          if (host.settings().replicas() > 0
-              && !group.isRemoved()
-              && sharding.knownPlacement().wants(name, host.id())) {
-            throw new InvalidArgumentException(
-                "the cluster has placed group " + name + " on this node: drain the node instead");
-          }
-          if (deleteData) {
-            replicas.delete(name);
-          } else {
-            replicas.stop(name);
-          }
-        });
+    reconciler.remove(name, deleteData);
   }
 
   /**
@@ -432,7 +369,7 @@ public final class KvGroups {
       if (lookAgain.hasPassed()) { // its members may have come back meanwhile
         checkLost(name);
       }
-      cluster.placeAlone(name);
+      control.placeAlone(name);
       first.state().serving().check();
       HostedReplica unused = replicas.replace(name, scratch);
       return last;
@@ -448,7 +385,7 @@ public final class KvGroups {
           first.state().serving().check();
           replicas
               .find(name)
-              .filter(old -> !isNamesake(old))
+              .filter(old -> !Reconciler.wasNeverRouted(old))
               .ifPresent(old -> GroupForks.checkOrigin(name, Lineage.of(restored), old.lineage()));
         });
   }
@@ -458,64 +395,6 @@ public final class KvGroups {
       throw new GroupExistsException(
           "a majority of group " + name + " answers, so it is not restored; nothing was changed");
     }
-  }
-
-  private void followCatalog() {
-    GroupForks forks = sharding.forks();
-    for (HostedReplica group : replicas.further().values()) {
-      String name = group.name();
-      try {
-        Lineage lineage = group.lineage();
-        if ((sharding.isRetired(name) || forks.isOutdated(name, lineage)) && !isNamesake(group)) {
-          endOld(group, sharding.isRetired(name));
-        } else if (group.failure().isEmpty()) {
-          forks.note(name, lineage);
-        }
-      } catch (IllegalStateException e) {
-        LOG.debug("{}: group {} was closed while it was looked at", host.id(), name, e);
-      } catch (KvException e) { // the next look tries again, and the other groups do not wait
-        host.scheduler().report(e);
-      }
-    }
-  }
-
-  private void endOld(HostedReplica group, boolean isRetired) {
-    replicas.runExclusively(
-        () -> {
-          if (replicas.isClosed() || !replicas.further().containsValue(group)) {
-            return;
-          } else if (isRetired) {
-            LOG.info("{}: group {} is retired, and is deleted here", host.id(), group.name());
-            replicas.delete(group.name());
-          } else {
-            LOG.warn(
-                "{}: group {} was recovered or restored; its old replica is set aside",
-                host.id(),
-                group.name());
-            replicas.setAside(group.name());
-          }
-        });
-  }
-
-  /* Release 0.2 let other nodes make a second group of the name, which was never told of routes. */
-  private static boolean isNamesake(HostedReplica group) {
-    return group.failure().isEmpty()
-        && group.replica().hasTakenPart()
-        && StateReads.twoPhases(group.replica().state().store()).holdingsTs() == 0;
-  }
-
-  /** Deletes a replica that its group does not count any more. One of an older history is kept. */
-  void discard(String name) {
-    replicas.runExclusively(
-        () -> {
-          if (replicas.isClosed()) {
-            return;
-          } else if (sharding.forks().isOutdated(name, replicas.get(name).lineage())) {
-            replicas.setAside(name);
-          } else {
-            replicas.delete(name);
-          }
-        });
   }
 
   /**
@@ -539,7 +418,7 @@ public final class KvGroups {
             .filter(name -> !name.equals(FIRST) && !sharding.isRetired(name))
             .toList();
     further.forEach(this::find);
-    placement.checkUnique(further);
+    reconciler.checkUnique(further);
     sharding.define(routes);
   }
 
@@ -562,7 +441,7 @@ public final class KvGroups {
     ArgumentChecks.range(keys);
     find(group);
     Deadline.checkTimeout(timeout, "timeout");
-    placement.checkUnique(group.equals(FIRST) ? List.of() : List.of(group));
+    reconciler.checkUnique(group.equals(FIRST) ? List.of() : List.of(group));
     sharding.move(keys, group, timeout);
   }
 
@@ -592,7 +471,7 @@ public final class KvGroups {
    */
   public void balance(Duration timeout) {
     Deadline.checkTimeout(timeout, "timeout");
-    sharding.balance(timeout);
+    sharding.balance(timeout, reconciler::balanceLeaders);
   }
 
   /** The same routes with the leader of each group, in the order of the keys. */
@@ -709,7 +588,7 @@ public final class KvGroups {
   void close() {
     keptBackups.forEach(GroupsBackup::close);
     sharding.close();
-    replicas.runExclusively(loop::close);
+    reconciler.close();
   }
 
   static void checkName(String name) {

@@ -70,12 +70,12 @@ final class NodeServices implements NodeExtension {
 
   @Override
   public CompletableFuture<Void> beforeRemoval(PeerRequest.RemoveMember remove) {
-    return groups.placement().release(remove);
+    return groups.reconciler().release(remove);
   }
 
   @Override
   public Optional<FurtherGroups> furtherGroups() {
-    return Optional.of(groups.placement());
+    return Optional.of(groups.reconciler().monitor());
   }
 
   @Override

@@ -6,10 +6,12 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
 import io.kvorum.raft.internal.backup.Moment;
+import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto.KindCase;
 import io.kvorum.raft.internal.protocol.NodeProto.DrainProto;
 import io.kvorum.raft.internal.protocol.NodeProto.GroupStepProto;
 import io.kvorum.raft.internal.protocol.NodeProto.MoveProto;
+import io.kvorum.raft.internal.protocol.NodeProto.PlacementChangeProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Ticker;
@@ -35,7 +37,9 @@ final class RouteCalls {
     dispatcher.onCall(
         KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment(), ticker));
     dispatcher.onCall(KindCase.GROUP_STEP, threads, call -> take(groups, call.getGroupStep()));
-    dispatcher.onCall(KindCase.DRAIN, threads, call -> drain(groups.cluster(), call.getDrain()));
+    dispatcher.onCall(KindCase.DRAIN, threads, call -> drain(groups.control(), call.getDrain()));
+    dispatcher.onCall(
+        KindCase.PLACEMENT, threads, call -> change(groups.control(), call.getPlacement()));
     dispatcher.onCall(
         KindCase.RAISE_LEVEL,
         threads,
@@ -75,11 +79,24 @@ final class RouteCalls {
         });
   }
 
-  private static ResultProto.Builder drain(KvCluster cluster, DrainProto drain) {
+  private static ResultProto.Builder drain(PlacementControl control, DrainProto drain) {
     if (drain.getUndo()) {
-      drain.getNodesList().forEach(cluster::undrain);
+      drain.getNodesList().forEach(control::undrain);
     } else {
-      cluster.drain(drain.getNodesList(), Duration.ofMillis(drain.getTimeoutMillis()));
+      control.drain(
+          drain.getNodesList(),
+          drain.getAllowUnknown(),
+          Duration.ofMillis(drain.getTimeoutMillis()));
+    }
+    return ResultProto.newBuilder();
+  }
+
+  private static ResultProto.Builder change(PlacementControl control, PlacementChangeProto change) {
+    switch (change.getKindCase()) {
+      case PAUSED -> control.setPaused(change.getPaused());
+      case REPAIR_MILLIS -> control.setRepairDelay(Duration.ofMillis(change.getRepairMillis()));
+      case ZONE -> control.setZone(change.getNode(), change.getZone());
+      case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
     }
     return ResultProto.newBuilder();
   }

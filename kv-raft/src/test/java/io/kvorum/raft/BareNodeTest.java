@@ -48,7 +48,8 @@ class BareNodeTest {
     assertThat(Files.readAllLines(folder.resolve("classes")))
         .map(line -> line.replaceFirst(" .*", ""))
         .contains(Replica.class.getName())
-        .filteredOn(name -> name.matches("io\\.kvorum\\..*\\.(shard|placement|backup|groups)\\..*"))
+        .filteredOn(
+            name -> name.matches("io\\.kvorum\\..*\\.(shard|placement|cluster|backup|groups)\\..*"))
         .isEmpty();
   }
 

@@ -22,9 +22,6 @@ import org.slf4j.LoggerFactory;
 /** Whether this replica's disk lets it lead a group; the package has the rules. Thread-safe. */
 public final class Fitness {
 
-  /** A fact of a replica's condition: its longest recent wait for the disk, in milliseconds. */
-  public static final String DISK_WAIT = "disk-wait";
-
   private static final Logger LOG = LoggerFactory.getLogger(Fitness.class);
 
   /** Sound disks stall for fractions of a second, however short the election timeout is. */
@@ -130,7 +127,7 @@ public final class Fitness {
         : damage.get();
   }
 
-  /** See {@link #DISK_WAIT}. */
+  /** The longest recent wait for the disk. */
   public synchronized long waitMillis() {
     return tickMillis * waits.stream().mapToInt(DiskWaits::longest).max().orElse(0);
   }
@@ -194,7 +191,7 @@ public final class Fitness {
   /* Empty if leadership is to stay where it is. */
   private synchronized Set<String> successors(Map<String, PeerAnswer.Condition> others) {
     Map<String, PeerAnswer.Condition> fit = new TreeMap<>(others);
-    fit.values().removeIf(other -> other.fact(PeerAnswer.Condition.UNFIT).isPresent());
+    fit.values().removeIf(other -> other.unfit().isPresent());
     Map<String, PeerAnswer.Condition> quick = new TreeMap<>(fit);
     quick.values().removeIf(other -> !isFarQuicker(other));
     Voters voters = group.voters();
@@ -204,13 +201,13 @@ public final class Fitness {
     if (!leads() || unfit().isEmpty() || !voters.isMajority(better.keySet())) {
       return Set.of();
     }
-    better.values().removeIf(other -> other.fact(PeerAnswer.Condition.BEHIND).isPresent());
+    better.values().removeIf(other -> other.behind().isPresent());
     return better.keySet();
   }
 
   /* An older version reports no wait. It never hands back either, so it counts as quick. */
   private boolean isFarQuicker(PeerAnswer.Condition other) {
-    return Long.parseLong(other.fact(DISK_WAIT).orElse("0")) <= waitMillis() / MARGIN;
+    return other.status().getDiskWaitMillis() <= waitMillis() / MARGIN;
   }
 
   /* Writes wait during an attempt to hand over, so attempts that fail become rare. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.health;
 
-import java.util.Map;
+import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import java.util.Optional;
 
 /** The further groups of a node, as its first group sees them. No method blocks. */
@@ -10,6 +10,6 @@ public interface FurtherGroups {
   /** Why the node has not caught up in all further groups; empty if it has. */
   Optional<String> behind();
 
-  /** The facts about the further groups for the node's status. */
-  Map<String, String> facts();
+  /** Adds the fields about the node and its replicas to a status. */
+  void describe(NodeStatusProto.Builder status);
 }

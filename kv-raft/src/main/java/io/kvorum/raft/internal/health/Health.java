@@ -2,13 +2,12 @@
 package io.kvorum.raft.internal.health;
 
 import io.kvorum.raft.internal.disk.Fitness;
+import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.observe.HealthAnswer;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -65,13 +64,17 @@ public final class Health {
 
   /** The status that this replica reports to the others. Never blocks. */
   public PeerAnswer.Condition condition() {
-    Map<String, String> facts = new HashMap<>();
-    further.get().ifPresent(groups -> facts.putAll(groups.facts()));
-    groupsBehind().ifPresent(why -> facts.put(PeerAnswer.Condition.GROUPS_BEHIND, why));
-    ended().or(caughtUp::behind).ifPresent(why -> facts.put(PeerAnswer.Condition.BEHIND, why));
-    fitness.unfit().ifPresent(why -> facts.put(PeerAnswer.Condition.UNFIT, why));
-    facts.put(Fitness.DISK_WAIT, Long.toString(fitness.waitMillis()));
-    return new PeerAnswer.Condition(facts);
+    NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
+    further.get().ifPresent(groups -> groups.describe(status));
+    groupsBehind().ifPresent(status::setGroupsBehind);
+    ended().or(caughtUp::behind).ifPresent(status::setBehind);
+    fitness.unfit().ifPresent(status::setUnfit);
+    return new PeerAnswer.Condition(status.setDiskWaitMillis(fitness.waitMillis()).build());
+  }
+
+  /** Whether the disk keeps this replica from leading. */
+  public boolean isUnfit() {
+    return fitness.unfit().isPresent();
   }
 
   private Optional<String> ended() {

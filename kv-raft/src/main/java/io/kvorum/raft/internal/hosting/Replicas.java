@@ -286,7 +286,7 @@ public final class Replicas {
     end(name, folder -> {});
   }
 
-  /** Ends a replica, and deletes its data. */
+  /** Ends a replica unless it was unloaded, and deletes its data. */
   public void delete(String name) {
     end(name, GroupFolder::delete);
   }
@@ -296,7 +296,7 @@ public final class Replicas {
     end(name, folder -> folder.setAside(host.scheduler()));
   }
 
-  /** Ends a replica that the caller starts anew. Its folder stays as it is. */
+  /** Ends a replica that the caller starts anew or deletes. Its folder stays as it is. */
   public void unload(String name) {
     runExclusively(
         () -> {
@@ -306,15 +306,20 @@ public final class Replicas {
   }
 
   private void end(String name, FolderStep then) {
-    HostedReplica unused =
+    boolean unused =
         change(
             name,
             folder -> {
-              HostedReplica ended = get(name);
+              boolean isLoaded = further.containsKey(name);
+              if (!isLoaded) {
+                checkOpen();
+              }
               folder.end();
-              unload(name);
+              if (isLoaded) {
+                unload(name);
+              }
               then.run(folder);
-              return ended;
+              return true;
             });
   }
 

@@ -162,7 +162,7 @@ public final class LegacyClient {
               begin(Calls.WRITE).bytes(call.getWrite().toByteArray()),
               (in, out) ->
                   out.setTimestamp(in.number()).setPosition(Protos.pair(in.number(), in.number())));
-      case EVENTS, CLUSTER_STATUS, DRAIN, RAISE_LEVEL, KIND_NOT_SET -> tooOld();
+      case EVENTS, CLUSTER_STATUS, DRAIN, PLACEMENT, RAISE_LEVEL, KIND_NOT_SET -> tooOld();
     };
   }
 

@@ -68,7 +68,14 @@ public final class HistoryFork {
    *     this moment
    * @param changes the first requests of the new history
    */
-  static void begin(CheckpointableStore store, Path root, String cluster, long momentTs, List<Request> changes, Scheduler scheduler) throws IOException {
+  static void begin(
+      CheckpointableStore store,
+      Path root,
+      String cluster,
+      long momentTs,
+      List<Request> changes,
+      Scheduler scheduler)
+      throws IOException {
     List<Request> ends = new ArrayList<>(changes);
     StateReads.prepared(store).forEach(id -> ends.add(new Request.Abort(id)));
     StateReads.unsettled(store, Integer.MAX_VALUE).forEach(id -> ends.add(new Request.Settled(id)));

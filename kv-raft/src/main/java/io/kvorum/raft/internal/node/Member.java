@@ -19,12 +19,7 @@ public record Member(String id, String host, int port) {
 
   /** Reads {@code host:port}; an IPv6 host stands in brackets. */
   public static Member of(String id, String address) {
-    if (!ID.matcher(id).matches()) {
-      throw new InvalidArgumentException(
-          "peer id \""
-              + id
-              + "\" is invalid: 1 to 64 letters, digits, '-', '_' and '.' are allowed");
-    }
+    checkId(id);
     int colon = address.lastIndexOf(':');
     if (colon < 1) {
       throw new InvalidArgumentException(
@@ -75,6 +70,16 @@ public record Member(String id, String host, int port) {
 
   Member withPort(int newPort) {
     return new Member(id, host, newPort);
+  }
+
+  /** Refuses an invalid id. */
+  public static void checkId(String id) {
+    if (!ID.matcher(id).matches()) {
+      throw new InvalidArgumentException(
+          "peer id \""
+              + id
+              + "\" is invalid: 1 to 64 letters, digits, '-', '_' and '.' are allowed");
+    }
   }
 
   private static int port(String id, String address, int colon) {

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
-import io.kvorum.raft.internal.placement.PlacementCatalog;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
@@ -12,10 +9,13 @@ import io.kvorum.api.KvException;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.Moment;
 import io.kvorum.raft.internal.backup.Restore;
 import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.raft.internal.blob.LocalBlobs;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.store.rocks.RocksMvccStore;
@@ -170,7 +170,9 @@ public final class RestoredDirectory {
           store,
           root,
           settings.cluster(),
-          isOfMany ? upTo : last.timestamp(), forgetPlacement(store), settings.scheduler());
+          isOfMany ? upTo : last.timestamp(),
+          forgetPlacement(store),
+          settings.scheduler());
       return last;
     }
   }
@@ -179,7 +181,8 @@ public final class RestoredDirectory {
   private static List<Request> forgetPlacement(CheckpointableStore store) {
     return StateReads.placement(store).stream()
         .map(stored -> PlacementCatalog.decode(stored.version(), stored.content()))
-        .<Request>map(old -> new Request.Routes(old.version(), old.settingsOnly().toByteArray(), true))
+        .<Request>map(
+            old -> new Request.Routes(old.version(), old.settingsOnly().toByteArray(), true))
         .toList();
   }
 

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,10 +25,22 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
   /** Whether a node answers. */
   public enum Presence {
     UP,
+    /** It answers, but was lost a short time ago, and may be lost again. */
+    UNSTEADY,
     /** Silent for less than the repair delay. */
     AWAY,
     /** Silent for longer. */
-    LOST
+    LOST,
+    /** Lost, and another node has its address, so it must go before that node can join. */
+    DISPLACED;
+
+    boolean isUp() {
+      return this == UP || this == UNSTEADY;
+    }
+
+    boolean isLost() {
+      return this == LOST || this == DISPLACED;
+    }
   }
 
   /**
@@ -38,12 +52,31 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
   public record Node(String id, String zone, Presence presence, boolean isDrained, boolean isFit) {
 
     boolean isLeaving() {
-      return isDrained || presence == Presence.LOST;
+      return isDrained || presence.isLost();
     }
 
     boolean takesReplicas() {
-      return presence == Presence.UP && isFit && !isDrained;
+      return presence.isUp() && isFit && !isDrained;
     }
+  }
+
+  /**
+   * The faults of one group's replicas on nodes that answer.
+   *
+   * @param unfit the replicas whose disks are full, hang or are damaged
+   * @param failed the voters that have failed for the repair delay, and the incoming node if its
+   *     copy has failed
+   * @param isCopyLate whether the copy to the incoming node has passed its deadline
+   * @param failedCopies how many copies to each node were given up
+   */
+  public record Faults(
+      Set<String> unfit,
+      Set<String> failed,
+      boolean isCopyLate,
+      Map<String, Integer> failedCopies) {
+
+    /** Of a sound group. */
+    public static final Faults NONE = new Faults(Set.of(), Set.of(), false, Map.of());
   }
 
   /**
@@ -58,7 +91,23 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
       Set<String> voters,
       Set<String> caughtUp,
       @Nullable String leader,
-      @Nullable String incoming) {
+      @Nullable String incoming,
+      Faults faults) {
+
+    /** A group without faults. */
+    public Group(
+        String name,
+        Set<String> voters,
+        Set<String> caughtUp,
+        @Nullable String leader,
+        @Nullable String incoming) {
+      this(name, voters, caughtUp, leader, incoming, Faults.NONE);
+    }
+
+    /** "the first group" or "group NAME", for messages. */
+    public String title() {
+      return Layout.title(name);
+    }
 
     /** Whether this is the first group. */
     public boolean isFirst() {
@@ -80,6 +129,35 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
       return !voters.contains(node)
           || healthy() - (caughtUp.contains(node) ? 1 : 0) > voters.size() / 2;
     }
+  }
+
+  /** The first group, then the further groups. */
+  public List<Group> all() {
+    return Stream.concat(Stream.of(first), groups.stream()).toList();
+  }
+
+  Group group(String name) {
+    return all().stream().filter(group -> group.name().equals(name)).findFirst().orElseThrow();
+  }
+
+  /** The layout after a step that has moved leadership. */
+  Layout after(Step lead) {
+    UnaryOperator<Group> moved =
+        group ->
+            group.name().equals(lead.group())
+                ? new Group(
+                    group.name(),
+                    group.voters(),
+                    group.caughtUp(),
+                    lead.node(),
+                    group.incoming(),
+                    group.faults())
+                : group;
+    return new Layout(replicas, nodes, moved.apply(first), groups.stream().map(moved).toList());
+  }
+
+  static String title(String group) {
+    return group.equals(FIRST) ? "the first group" : "group " + group;
   }
 
   Node node(String id) {

@@ -25,9 +25,13 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>A group gets one change of its voters at a time, and no step without a quorum.
  *   <li>A voter that runs is removed only when the wanted number of others have caught up.
- *   <li>A lost voter is removed only when its successor has caught up.
+ *   <li>A lost or failed voter is removed only when its successor has caught up, or has its
+ *       address.
  *   <li>A node that is away, but neither lost nor drained, causes no copy and no removal.
  *   <li>At most {@value #MOST_COPIES} copies are under way, and one to each node.
+ *   <li>A copy that fails is given up, and so is a late copy if another node can take it. The next
+ *       copy goes to a node with the fewest such failures.
+ *   <li>An unsteady node, or one that has failed a copy, gets a replica only as a repair.
  * </ol>
  */
 public final class PlacementPlan {
@@ -98,12 +102,52 @@ public final class PlacementPlan {
     return new PlacementPlan(layout).lacksVoters(group);
   }
 
-  /** The member that should take leadership over: one that leads at least two groups fewer. */
-  public static Optional<String> idlerLeader(
-      String leader, Collection<String> able, ToIntFunction<String> led) {
-    return able.stream()
-        .min(Comparator.comparingInt(led))
-        .filter(idlest -> led.applyAsInt(leader) - led.applyAsInt(idlest) > 1);
+  /** Whether a group with a majority that answers is being repaired, or is about to be. */
+  public static boolean isRepairing(Layout layout, Group group) {
+    PlacementPlan plan = new PlacementPlan(layout);
+    Set<String> voters = group.voters();
+    if (voters.stream().filter(plan::isUp).count() <= voters.size() / 2) {
+      return false;
+    }
+    return plan.lacksVoters(group)
+        ? plan.successor(group).isPresent()
+        : voters.stream().anyMatch(plan::isLost);
+  }
+
+  /**
+   * Steps that give the leadership of a group to a voter that leads at least two groups fewer.
+   *
+   * @param movable the groups whose leaders may change
+   * @param refused steps that are not to be repeated
+   */
+  static List<Step> leaderSteps(Layout layout, List<Group> movable, Set<Step> refused) {
+    Map<String, Integer> leads = new HashMap<>();
+    layout.all().stream()
+        .map(Group::leader)
+        .filter(Objects::nonNull)
+        .forEach(leader -> leads.merge(leader, 1, Integer::sum));
+    ToIntFunction<String> led = node -> leads.getOrDefault(node, 0);
+    List<Step> steps = new ArrayList<>();
+    for (Group group : movable) {
+      String leader = group.leader();
+      if (leader == null) {
+        continue;
+      }
+      group.voters().stream()
+          .filter(node -> group.caughtUp().contains(node) && layout.node(node).takesReplicas())
+          .filter(node -> layout.node(node).presence() == Presence.UP)
+          .filter(node -> !group.faults().unfit().contains(node))
+          .filter(node -> !refused.contains(new Step(Step.Kind.LEAD, group.name(), node)))
+          .min(Comparator.comparingInt(led).thenComparing(BY_NAME))
+          .filter(idlest -> led.applyAsInt(leader) - led.applyAsInt(idlest) > 1)
+          .ifPresent(
+              idlest -> {
+                steps.add(new Step(Step.Kind.LEAD, group.name(), idlest));
+                leads.merge(leader, -1, Integer::sum);
+                leads.merge(idlest, 1, Integer::sum);
+              });
+    }
+    return steps;
   }
 
   private void countLoads() {
@@ -128,7 +172,7 @@ public final class PlacementPlan {
 
   private void placeFirst() {
     Group first = layout.first();
-    if (!first.hasQuorum()) {
+    if (!first.hasQuorum() || removesDisplaced(first)) {
       return;
     }
     if (first.voters().size() > layout.replicas()) {
@@ -136,7 +180,8 @@ public final class PlacementPlan {
     } else if (lacksVoters(first)) {
       // The first group's learner has the data already. With the lost voter gone first, a smaller
       // majority adds the learner.
-      Optional<String> lost = first.voters().stream().filter(this::isLost).max(BY_NAME);
+      Optional<String> lost =
+          first.voters().stream().filter(node -> isGone(first, node)).max(BY_NAME);
       successor(first)
           .ifPresent(
               node ->
@@ -155,13 +200,23 @@ public final class PlacementPlan {
     String incoming = group.incoming();
     if (incoming != null) {
       changing.add(group.name());
-      if (layout.node(incoming).isLeaving()) {
+      boolean isNeeded = lacksVoters(group) && candidates(group).allMatch(incoming::equals);
+      if (isLeaving(group, incoming) || (group.faults().isCopyLate() && !isNeeded)) {
         take(Step.Kind.CANCEL, group, incoming);
       }
-    } else if (group.voters().size() > layout.replicas()) {
+    } else if (!removesDisplaced(group) && group.voters().size() > layout.replicas()) {
       changing.add(group.name());
       shrink(group);
     }
+  }
+
+  private boolean removesDisplaced(Group group) {
+    Optional<String> displaced =
+        group.voters().stream()
+            .filter(node -> group.hasQuorum() && layout.node(node).presence() == Presence.DISPLACED)
+            .min(BY_NAME);
+    displaced.ifPresent(node -> take(Step.Kind.REMOVE, group, node));
+    return displaced.isPresent();
   }
 
   private void shrink(Group group) {
@@ -169,8 +224,10 @@ public final class PlacementPlan {
     String surplus = surpluses.getOrDefault(group.name(), surplus(group, voters));
     List<String> staying = voters.stream().filter(node -> !node.equals(surplus)).toList();
     boolean isSafe =
-        isLost(surplus)
-            ? staying.stream().allMatch(node -> group.caughtUp().contains(node) || !isUp(node))
+        isGone(group, surplus)
+            ? staying.stream()
+                .allMatch(
+                    node -> group.caughtUp().contains(node) || !isUp(node) || isGone(group, node))
             : (isUp(surplus) || layout.node(surplus).isDrained())
                 && staying.stream().filter(group.caughtUp()::contains).count() >= layout.replicas();
     if (group.hasQuorum() && isSafe) {
@@ -209,7 +266,24 @@ public final class PlacementPlan {
   }
 
   private List<String> staying(Group group) {
-    return group.voters().stream().filter(node -> !layout.node(node).isLeaving()).toList();
+    return group.voters().stream().filter(node -> !isLeaving(group, node)).toList();
+  }
+
+  private boolean isLeaving(Group group, String node) {
+    return layout.node(node).isLeaving() || group.faults().failed().contains(node);
+  }
+
+  /* The replica does not count in a quorum any more. */
+  private boolean isGone(Group group, String node) {
+    return isLost(node) || group.faults().failed().contains(node);
+  }
+
+  private boolean isUnsteady(String node) {
+    return layout.node(node).presence() == Presence.UNSTEADY;
+  }
+
+  private static int failedCopies(Group group, String node) {
+    return group.faults().failedCopies().getOrDefault(node, 0);
   }
 
   private Stream<String> candidates(Group group) {
@@ -220,12 +294,14 @@ public final class PlacementPlan {
         .filter(node -> !group.isFirst() || group.caughtUp().contains(node));
   }
 
-  /* In the zone with the fewest voters, the node with the fewest replicas. */
+  /* Of the most reliable nodes: in the zone with the fewest voters, the one with the least load. */
   private Optional<String> successor(Group group) {
     List<String> staying = staying(group);
     return candidates(group)
         .min(
-            Comparator.<String>comparingInt(node -> neighbours(node, staying))
+            Comparator.<String>comparingInt(node -> failedCopies(group, node))
+                .thenComparing(this::isUnsteady)
+                .thenComparingInt(node -> neighbours(node, staying))
                 .thenComparing(byLoad(group)));
   }
 
@@ -237,6 +313,7 @@ public final class PlacementPlan {
     Comparator<String> byLoad = byLoad(group);
     Map<String, String> bestOfZone = new HashMap<>();
     candidates(group)
+        .filter(node -> !isUnsteady(node) && failedCopies(group, node) == 0)
         .forEach(
             node ->
                 bestOfZone.merge(
@@ -260,8 +337,9 @@ public final class PlacementPlan {
   private String surplus(Group group, Set<String> voters) {
     return Collections.max(
         voters,
-        Comparator.comparing(this::isLost)
+        Comparator.<String, Boolean>comparing(node -> isGone(group, node))
             .thenComparing(node -> layout.node(node).isDrained())
+            .thenComparing(this::isUnsteady)
             .thenComparingInt(node -> neighbours(node, voters))
             .thenComparing(byLoad(group)));
   }
@@ -284,33 +362,11 @@ public final class PlacementPlan {
 
   /* The first group keeps its leader, which runs the loop. */
   private void spreadLeaders() {
-    Map<String, Integer> leads = new HashMap<>();
-    Stream.concat(Stream.of(layout.first()), layout.groups().stream())
-        .map(Group::leader)
-        .filter(Objects::nonNull)
-        .forEach(leader -> leads.merge(leader, 1, Integer::sum));
-    int transfers = 0;
-    for (Group group : layout.groups()) {
-      String leader = group.leader();
-      if (leader == null
-          || changing.contains(group.name())
-          || !group.hasQuorum()
-          || transfers == MOST_TRANSFERS) {
-        continue;
-      }
-      List<String> able =
-          group.voters().stream()
-              .filter(node -> group.caughtUp().contains(node) && layout.node(node).takesReplicas())
-              .sorted(BY_NAME)
-              .toList();
-      Optional<String> idler = idlerLeader(leader, able, node -> leads.getOrDefault(node, 0));
-      if (idler.isPresent()) {
-        take(Step.Kind.LEAD, group, idler.get());
-        leads.merge(leader, -1, Integer::sum);
-        leads.merge(idler.get(), 1, Integer::sum);
-        transfers++;
-      }
-    }
+    List<Group> movable =
+        layout.groups().stream()
+            .filter(group -> !changing.contains(group.name()) && group.hasQuorum())
+            .toList();
+    leaderSteps(layout, movable, Set.of()).stream().limit(MOST_TRANSFERS).forEach(steps::add);
   }
 
   private void forgetLost() {
@@ -335,11 +391,11 @@ public final class PlacementPlan {
   }
 
   private boolean isLost(String node) {
-    return layout.node(node).presence() == Presence.LOST;
+    return layout.node(node).presence().isLost();
   }
 
   private boolean isUp(String node) {
-    return layout.node(node).presence() == Presence.UP;
+    return layout.node(node).presence().isUp();
   }
 
   private int load(String node) {

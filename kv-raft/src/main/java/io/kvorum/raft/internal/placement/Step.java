@@ -24,7 +24,7 @@ public record Step(Kind kind, String group, String node) {
 
   @Override
   public String toString() {
-    String where = group.equals(Layout.FIRST) ? "the first group" : "group " + group;
+    String where = Layout.title(group);
     return switch (kind) {
       case ADD -> "adding " + node + " to the voters of " + where;
       case CANCEL -> "giving up the copy of " + where + " to " + node;

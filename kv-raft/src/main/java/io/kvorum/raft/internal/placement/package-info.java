@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides where replicas belong. Nothing here asks a node or owns a clock: {@link
+ * Decides where replicas belong. Nothing here asks a node: {@link
  * io.kvorum.raft.internal.placement.PlacementPlan} turns the observed state into the next steps.
  *
  * <p>The first group replicates the catalog of placement as a state record beside the routes, from

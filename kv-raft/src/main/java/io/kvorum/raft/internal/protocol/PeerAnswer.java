@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.protocol;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.NodeProto.StatusProto;
 import java.util.List;
@@ -131,22 +132,44 @@ public sealed interface PeerAnswer {
   /**
    * The status of the answering replica.
    *
-   * @param facts texts by name. The asker ignores names that it does not know, so a release may add
-   *     some.
+   * @param facts the status as release 0.3 reads it, and the facts of a node that forms a cluster.
+   *     The asker ignores names that it does not know.
    */
-  record Condition(Map<String, String> facts) implements PeerAnswer {
+  record Condition(NodeStatusProto status, Map<String, String> facts) implements PeerAnswer {
 
-    /** Why the replica has not caught up; absent when it has. */
+    /** The name of the fact {@link #behind}. */
     public static final String BEHIND = "behind";
 
-    /** Why its node has not caught up in a further group; reported by the first group alone. */
-    public static final String GROUPS_BEHIND = "groups-behind";
-
-    /** Why the replica should not lead; absent when it may. */
+    /** The name of the fact {@link #unfit}. */
     public static final String UNFIT = "unfit";
 
     public Condition {
       facts = Map.copyOf(facts);
+    }
+
+    /** With the facts that follow from the status. */
+    public Condition(NodeStatusProto status) {
+      this(status, StatusFacts.write(status));
+    }
+
+    /** With the status that follows from the facts. */
+    public Condition(Map<String, String> facts) {
+      this(StatusFacts.read(facts), facts);
+    }
+
+    /** Why the replica has not caught up; empty if it has. */
+    public Optional<String> behind() {
+      return status.hasBehind() ? Optional.of(status.getBehind()) : Optional.empty();
+    }
+
+    /** Why its node has not caught up in a further group; reported by the first group alone. */
+    public Optional<String> groupsBehind() {
+      return status.hasGroupsBehind() ? Optional.of(status.getGroupsBehind()) : Optional.empty();
+    }
+
+    /** Why the replica should not lead; empty if it may. */
+    public Optional<String> unfit() {
+      return status.hasUnfit() ? Optional.of(status.getUnfit()) : Optional.empty();
     }
 
     /** The fact of this name. */

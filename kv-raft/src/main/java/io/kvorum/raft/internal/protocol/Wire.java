@@ -263,7 +263,8 @@ public final class Wire {
     } else if (answer instanceof PeerAnswer.Members members) {
       proto.setMembers(members(members));
     } else if (answer instanceof PeerAnswer.Condition condition) {
-      proto.setCondition(ResultProto.newBuilder().putAllFacts(condition.facts()));
+      proto.setCondition(
+          ResultProto.newBuilder().setStatus(condition.status()).putAllFacts(condition.facts()));
     } else if (answer instanceof PeerAnswer.Digest digest) {
       proto.setDigest(digest.checksum());
     } else if (answer instanceof PeerAnswer.Closed closed) {
@@ -333,7 +334,11 @@ public final class Wire {
       case CLOCK ->
           new PeerAnswer.Clock(proto.getClock().getFirst(), (int) proto.getClock().getSecond());
       case MEMBERS -> members(proto.getMembers());
-      case CONDITION -> new PeerAnswer.Condition(proto.getCondition().getFactsMap());
+      case CONDITION ->
+          proto.getCondition().hasStatus()
+              ? new PeerAnswer.Condition(
+                  proto.getCondition().getStatus(), proto.getCondition().getFactsMap())
+              : new PeerAnswer.Condition(proto.getCondition().getFactsMap());
       case DIGEST -> new PeerAnswer.Digest(proto.getDigest());
       case CLOSED ->
           new PeerAnswer.Closed(proto.getClosed().getFirst(), proto.getClosed().getSecond());

@@ -42,27 +42,30 @@ public final class Conditions {
                         trouble(
                                 ticker,
                                 CompletableFuture.completedFuture(member).thenCompose(ask),
-                                PeerAnswer.Condition.UNFIT,
-                                PeerAnswer.Condition.BEHIND,
-                                PeerAnswer.Condition.GROUPS_BEHIND)
+                                status ->
+                                    Stream.of(
+                                        status.unfit(), status.behind(), status.groupsBehind()))
                             .thenAccept(why -> told.put(member.id(), with(member, why))))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(nothing -> new TreeMap<>(told));
   }
 
   /**
-   * These facts in the condition of a replica, or the reason why the replica does not answer. Empty
-   * for a release that reports no condition. The future is bounded, and never fails.
+   * These reasons in the condition of a replica, or the reason why the replica does not answer.
+   * Empty for a release that reports no condition. The future is bounded, and never fails.
    */
   public static CompletableFuture<Optional<String>> trouble(
-      Ticker ticker, CompletableFuture<PeerAnswer> asked, String... facts) {
+      Ticker ticker,
+      CompletableFuture<PeerAnswer> asked,
+      Function<PeerAnswer.Condition, Stream<Optional<String>>> reasons) {
     return ticker
         .orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS)
         .handle(
             (answer, error) -> {
               if (answer instanceof PeerAnswer.Condition condition) {
-                return Stream.of(facts)
-                    .flatMap(name -> condition.fact(name).stream())
+                return reasons
+                    .apply(condition)
+                    .flatMap(Optional::stream)
                     .reduce((some, more) -> some + "; " + more);
               } else if (answer instanceof PeerAnswer.Refused refused) {
                 return refused.refusal() == Refusal.INVALID

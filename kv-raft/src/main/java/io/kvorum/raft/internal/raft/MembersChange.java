@@ -60,8 +60,7 @@ public record MembersChange(
             (answer, error) -> {
               Optional<String> why =
                   answer instanceof PeerAnswer.Condition told
-                      ? told.fact(PeerAnswer.Condition.BEHIND)
-                          .or(() -> told.fact(PeerAnswer.Condition.GROUPS_BEHIND))
+                      ? told.behind().or(told::groupsBehind)
                       : Optional.empty();
               return why.isEmpty()
                   ? new PeerAnswer.Done()

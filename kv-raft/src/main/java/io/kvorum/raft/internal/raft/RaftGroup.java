@@ -188,8 +188,9 @@ public interface RaftGroup {
 
   /**
    * Has this replica, the leader, change the members. The future completes when the change is
-   * committed; a new member has caught up then. It fails if the members are not those of {@code
-   * from} any more, and with UnavailableException during another change.
+   * committed; a new voter has caught up then, and a new learner gets its data afterwards. It fails
+   * if the members are not those of {@code from} any more, and with UnavailableException during
+   * another change.
    */
   CompletableFuture<Void> change(
       Configuration from, SortedMap<String, String> voters, SortedMap<String, String> learners);

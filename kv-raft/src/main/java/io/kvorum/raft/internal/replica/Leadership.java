@@ -141,8 +141,7 @@ public final class Leadership {
               Set<String> able = new TreeSet<>(told.keySet());
               told.forEach(
                   (id, condition) -> {
-                    if (condition.fact(PeerAnswer.Condition.UNFIT).isPresent()
-                        || condition.fact(PeerAnswer.Condition.BEHIND).isPresent()) {
+                    if (condition.unfit().isPresent() || condition.behind().isPresent()) {
                       able.remove(id);
                     }
                   });
@@ -197,7 +196,7 @@ public final class Leadership {
         .thenCompose(
             told ->
                 Optional.ofNullable(told.get(to))
-                    .flatMap(condition -> condition.fact(PeerAnswer.Condition.UNFIT))
+                    .flatMap(PeerAnswer.Condition::unfit)
                     .map(why -> refused(to + " is unfit to lead: " + why))
                     .orElseGet(() -> move(to, deadline)));
   }

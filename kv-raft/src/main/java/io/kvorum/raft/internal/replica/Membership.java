@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -186,9 +187,11 @@ public final class Membership {
     if (from.containsKey(add.id()) || (isMember && add.asLearner())) {
       return CompletableFuture.completedFuture(null);
     } else if (others.containsValue(add.address())) {
-      return CompletableFuture.failedFuture(
-          new InvalidArgumentException(
-              "address " + add.address() + " is that of another member of " + others));
+      String why = "address " + add.address() + " is that of another member of " + others;
+      // Placement removes a silent member whose address a new node has taken.
+      return asLearner
+          ? refused(why)
+          : CompletableFuture.failedFuture(new InvalidArgumentException(why));
     }
     Newcomer learner = new Newcomer(add.id(), add.address());
     return scheduler
@@ -201,7 +204,7 @@ public final class Membership {
         .exceptionally(error -> late(add.id(), error));
   }
 
-  /* A learner may need hours, and asks again meanwhile. */
+  /* A learner is added at once. A new voter may need hours, and asks again meanwhile. */
   private synchronized CompletableFuture<Void> takeIn(
       Newcomer learner, SortedMap<String, String> from, boolean asLearner) {
     if (addition != null && !addition.end().isDone()) {
@@ -331,7 +334,9 @@ public final class Membership {
                 .map(
                     member ->
                         Conditions.trouble(
-                                scheduler, askCondition(member), PeerAnswer.Condition.BEHIND)
+                                scheduler,
+                                askCondition(member),
+                                status -> Stream.of(status.behind()))
                             .thenAccept(
                                 trouble -> trouble.ifPresent(why -> behind.put(member, why))))
                 .toArray(CompletableFuture<?>[]::new))

@@ -5,11 +5,21 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** There was no connection to the peer: it has not seen the request and never will. */
-public final class NeverSentException extends IOException {
+public sealed class NeverSentException extends IOException {
 
   private static final long serialVersionUID = 1L;
 
   public NeverSentException(String message, @Nullable Throwable cause) {
     super(message, cause);
+  }
+
+  /** Another node answers at the peer's address. */
+  public static final class OtherNode extends NeverSentException {
+
+    private static final long serialVersionUID = 1L;
+
+    OtherNode(String message) {
+      super(message, null);
+    }
   }
 }

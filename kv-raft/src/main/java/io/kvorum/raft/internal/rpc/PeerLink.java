@@ -250,8 +250,11 @@ final class PeerLink {
             : answer instanceof PeerAnswer.OtherHistory ? OTHER_HISTORY : null;
     noteTrouble(stranger);
     if (stranger != null) {
+      String why = peer + " could not be reached: " + stranger;
       throw new CompletionException(
-          new NeverSentException(peer + " could not be reached: " + stranger, null));
+          answer instanceof PeerAnswer.OtherNode
+              ? new NeverSentException.OtherNode(why)
+              : new NeverSentException(why, null));
     }
     return answer;
   }

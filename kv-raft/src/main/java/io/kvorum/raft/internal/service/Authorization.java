@@ -90,7 +90,8 @@ record Authorization(Identities members, Identities nodes) {
       case WRITE -> Right.WRITE;
       case ARCHIVE, MOMENT -> Right.READ;
       case TASK, TASK_RESULT, GROUP_STEP -> Right.ADMIN;
-      case RELOCATE, MOVE, SPLIT, BALANCE, DRAIN, RAISE_LEVEL, KIND_NOT_SET -> Right.ADMIN;
+      case RELOCATE, MOVE, SPLIT, BALANCE, DRAIN, PLACEMENT, RAISE_LEVEL, KIND_NOT_SET ->
+          Right.ADMIN;
     };
   }
 

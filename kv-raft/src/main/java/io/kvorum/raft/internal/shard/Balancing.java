@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.shard;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.client.GroupClient;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.shard.RangeSizes.Slice;
 import java.util.ArrayList;
@@ -18,8 +17,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spreads the leaders of the groups over the nodes, and the keys over the groups. A key's weight is
- * its share of all bytes and its share of the latest writes. One thread, which waits.
+ * Spreads the keys over the groups. A key's weight is its share of all bytes and its share of the
+ * latest writes. One thread, which waits.
  */
 final class Balancing {
 
@@ -29,7 +28,6 @@ final class Balancing {
   /** This few writes in a second are no load for which keys should move. */
   private static final double QUIET = 100;
 
-  private final GroupClient first;
   private final Shards shards;
   private final MigrationScheduler migrations;
   private final RangeTasks tasks;
@@ -38,16 +36,8 @@ final class Balancing {
   private long allBytes;
   private double allWrites;
 
-  /**
-   * @param first the first group of the nodes, with routes or without
-   */
-  Balancing(
-      GroupClient first,
-      Shards shards,
-      MigrationScheduler migrations,
-      RangeTasks tasks,
-      Deadline deadline) {
-    this.first = first;
+  Balancing(Shards shards, MigrationScheduler migrations, RangeTasks tasks, Deadline deadline) {
+
     this.shards = shards;
     this.migrations = migrations;
     this.tasks = tasks;
@@ -57,16 +47,11 @@ final class Balancing {
   /**
    * Balances as far as possible.
    *
+   * @param ofLeaders the problems that the balancing of the leaders has left
    * @throws UnavailableException if the balancing is incomplete; the message says what is missing
    */
-  void run() {
-    LeaderBalancer leaders = new LeaderBalancer(deadline);
-    leaders.add("the first group", first::members, first::lead);
-    for (String name : shards.table().furtherGroups()) {
-      GroupClient group = shards.get(name).access();
-      leaders.add("group " + name, group::members, group::lead);
-    }
-    List<String> problems = leaders.run();
+  void run(List<String> ofLeaders) {
+    List<String> problems = new ArrayList<>(ofLeaders);
     try {
       spreadKeys(shards.all().stream().filter(this::takesKeys).toList());
     } catch (KvException e) {

@@ -63,7 +63,6 @@ public final class Sharding {
   private final Scheduler scheduler;
   private final CallThreads threads;
   private final Duration timeout;
-  private volatile Runnable hosting = () -> {};
   private volatile boolean started;
   private volatile boolean closed;
 
@@ -102,13 +101,8 @@ public final class Sharding {
     this.timeout = timeout;
   }
 
-  /**
-   * Has the node answer for the store; before its first group starts.
-   *
-   * @param followCatalog runs every second while there are routes, and may wait
-   */
-  public void register(Runnable followCatalog) {
-    hosting = followCatalog;
+  /** Has the node answer for the store; before its first group starts. */
+  public void register() {
     tasks.register(first.dispatcher());
     boolean unused = firstRoutes.isSpread(0);
   }
@@ -182,7 +176,7 @@ public final class Sharding {
   private void look() {
     boolean unused = firstRoutes.isSpread(0);
     if (catalog.load().isPresent()) {
-      hosting.run();
+
       migrations.look();
     }
   }
@@ -239,6 +233,11 @@ public final class Sharding {
     return catalog.known().map(RouteTable::furtherGroups).orElse(List.of());
   }
 
+  /** Whether this node has seen any routes. Reads nothing. */
+  public boolean knowsRoutes() {
+    return catalog.knownVersion() != 0;
+  }
+
   /** The routes, linearizable; empty while no routes are defined. */
   public Optional<Routes> routes() {
     return catalog.awaitNewest(scheduler.deadline(timeout)).map(RouteTable::routes);
@@ -292,11 +291,15 @@ public final class Sharding {
     return router == firstRoutes.router() ? nodeKv : router.client(timeout);
   }
 
-  /** See {@link io.kvorum.raft.KvGroups#balance}. */
-  public void balance(Duration patience) {
+  /**
+   * See {@link io.kvorum.raft.KvGroups#balance}.
+   *
+   * @param leaders spreads the leaders first, and returns the problems that remain
+   */
+  public void balance(Duration patience, Function<Deadline, List<String>> leaders) {
     Deadline deadline = scheduler.deadline(patience);
     Object unused = catalog.awaitNewest(deadline);
-    new Balancing(first.router().group(), shards, migrations, tasks, deadline).run();
+    new Balancing(shards, migrations, tasks, deadline).run(leaders.apply(deadline));
   }
 
   /** See {@link io.kvorum.raft.KvGroups#ranges}. */

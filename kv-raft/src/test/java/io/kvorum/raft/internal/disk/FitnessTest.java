@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -175,7 +176,7 @@ final class FitnessTest {
   }
 
   private static PeerAnswer.Condition waited(long millis) {
-    return new PeerAnswer.Condition(Map.of(Fitness.DISK_WAIT, Long.toString(millis)));
+    return new PeerAnswer.Condition(NodeStatusProto.newBuilder().setDiskWaitMillis(millis).build());
   }
 
   private final class Three implements Fitness.Group {

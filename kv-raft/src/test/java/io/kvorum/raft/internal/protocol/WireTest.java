@@ -9,6 +9,7 @@ import io.kvorum.api.GroupMember.Role;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.NodeProto.RequestProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import java.io.IOException;
@@ -97,6 +98,7 @@ class WireTest {
                               OptionalLong.empty(),
                               Optional.of("no answer"))))),
           new PeerAnswer.Condition(Map.of()),
+          new PeerAnswer.Condition(NodeStatusProto.newBuilder().setId("n1").setIsNew(true).build()),
           new PeerAnswer.Closed(7, 8),
           new PeerAnswer.Condition(Map.of("a", "=", "b", "")),
           new PeerAnswer.Digest(8),

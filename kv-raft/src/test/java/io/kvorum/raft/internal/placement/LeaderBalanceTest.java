@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft.internal.shard;
+package io.kvorum.raft.internal.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.api.GroupMember;
-import io.kvorum.api.GroupMember.Role;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-final class LeaderBalancerTest {
+final class LeaderBalanceTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -24,7 +23,8 @@ final class LeaderBalancerTest {
   private static final class Group {
 
     final String name;
-    final Map<String, GroupMember> members = new TreeMap<>();
+    final Set<String> voters = new TreeSet<>();
+    final Set<String> caughtUp = new TreeSet<>();
     final List<String> asked = new ArrayList<>();
     String leader;
     String refused = "";
@@ -33,26 +33,20 @@ final class LeaderBalancerTest {
     Group(String name, String leader, String... members) {
       this.name = name;
       this.leader = leader;
-      for (String member : members) {
-        this.members.put(member, member(member, Role.VOTER, true, Optional.empty()));
-      }
+      voters.addAll(List.of(members));
+      caughtUp.addAll(voters);
     }
 
-    private GroupMember member(String id, Role role, boolean reachable, Optional<String> trouble) {
-      return new GroupMember(
-          id, id + ":1", role, id.equals(leader), reachable, OptionalLong.empty(), trouble);
-    }
-
-    Group with(String id, Role role, boolean reachable, Optional<String> trouble) {
-      members.put(id, member(id, role, reachable, trouble));
-      return this;
+    Layout.Group seen() {
+      return new Layout.Group(
+          name, voters, Set.copyOf(caughtUp), voters.contains(leader) ? leader : null, null);
     }
 
     void lead(String member) {
       asked.add(member);
       if (member.equals(refused)) {
         if (isGoneAfterwards) {
-          with(member, Role.VOTER, false, Optional.of("connection refused"));
+          caughtUp.remove(member);
         }
         throw new UnavailableException("no answer", null);
       }
@@ -61,11 +55,20 @@ final class LeaderBalancerTest {
   }
 
   private static List<String> spread(Group... groups) {
-    LeaderBalancer spread = new LeaderBalancer(new ManualClock().scheduler().deadline(PATIENCE));
-    for (Group group : groups) {
-      spread.add(group.name, () -> group.members, (member, deadline) -> group.lead(member));
+    Map<String, Layout.Node> nodes = new TreeMap<>();
+    for (int i = 0; i <= 5; i++) {
+      nodes.put("n" + i, new Layout.Node("n" + i, "", Layout.Presence.UP, false, true));
     }
-    return spread.run();
+    Layout.Group first = new Group(Layout.FIRST, "n0", "n0").seen();
+    return LeaderMoves.balance(
+        () -> new Layout(3, nodes, first, Stream.of(groups).map(Group::seen).toList()),
+        (step, leader) ->
+            Stream.of(groups)
+                .filter(group -> group.name.equals(step.group()) && group.leader.equals(leader))
+                .findFirst()
+                .orElseThrow()
+                .lead(step.node()),
+        new ManualClock().scheduler().deadline(PATIENCE));
   }
 
   private static Group onThree(String name) {
@@ -100,10 +103,9 @@ final class LeaderBalancerTest {
   void whoCannotLeadIsNotAsked() {
     Group[] groups = onThree();
     for (Group group : groups) {
-      group
-          .with("n3", Role.VOTER, false, Optional.of("connection refused"))
-          .with("n4", Role.LEARNER, true, Optional.empty())
-          .with("n5", Role.VOTER, true, Optional.of("far behind"));
+      group.caughtUp.remove("n3"); // silent
+      group.caughtUp.add("n4"); // a learner
+      group.voters.add("n5"); // far behind
     }
     assertThat(spread(groups)).isEmpty();
     assertThat(leaders(groups)).containsExactly("n1", "n1", "n1", "n2", "n2");
@@ -126,7 +128,8 @@ final class LeaderBalancerTest {
     b.refused = "n2";
     assertThat(spread(a, b))
         .containsExactly(
-            "a could not be led by n2: no answer", "b could not be led by n2: no answer");
+            "group a could not be led by n2: no answer",
+            "group b could not be led by n2: no answer");
   }
 
   @Test
@@ -144,7 +147,7 @@ final class LeaderBalancerTest {
   void aGroupWithoutALeaderIsNamed() {
     Group[] groups = onThree();
     groups[1] = new Group("b", "nobody", "n1", "n2");
-    assertThat(spread(groups)).containsExactly("b has no leader");
+    assertThat(spread(groups)).containsExactly("group b has no leader");
     assertThat(leaders(groups)).containsExactly("n1", "n1", "n2", "n3", "nobody");
   }
 }

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster;
+
+import io.kvorum.raft.internal.health.FurtherGroups;
+import io.kvorum.raft.internal.hosting.HostedReplica;
+import io.kvorum.raft.internal.hosting.Replicas;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.placement.Layout;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
+import io.kvorum.raft.internal.placement.PlacementPlan;
+import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.raft.RaftGroup;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.rpc.NeverSentException;
+import io.kvorum.raft.internal.rpc.Peers;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.shard.Sharding;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Reports the status of this node, and polls the status of all nodes. Thread-safe; the reconciler's
+ * thread makes all changes.
+ */
+public final class ClusterMonitor implements FurtherGroups {
+
+  /** The timeout of a poll that is repeated. */
+  private static final long POLL_MILLIS = 2_000;
+
+  /** The timeout of a poll that decides a call by hand. */
+  private static final long PATIENT_POLL_MILLIS = 5_000;
+
+  /** A silent minority keeps this node from being ready for so many polls. */
+  private static final int PATIENT_POLLS = 3;
+
+  private final Host host;
+  private final Replica first;
+  private final Replicas replicas;
+  private final Sharding sharding;
+
+  private volatile boolean isStarted;
+  private volatile String activity = "";
+  private volatile Set<String> moving = Set.of();
+  private final Map<String, String> startFailures = new ConcurrentHashMap<>(); // by group
+
+  // After a start, the node asks the others which groups count it: it may have lost its directory.
+  private final Set<String> heard = ConcurrentHashMap.newKeySet(); // they know of no missing group
+  private volatile boolean hasHeardEnough;
+  private volatile boolean hasHeardAll;
+  private volatile boolean isNew;
+  private int polls;
+
+  ClusterMonitor(Host host, Replicas replicas, Sharding sharding) {
+    this.host = host;
+    this.first = replicas.first();
+    this.replicas = replicas;
+    this.sharding = sharding;
+    this.isNew =
+        host.settings().replicas() > 0
+            && !first.hasTakenPart()
+            && host.settings().members().size() > 1;
+    heard.add(host.id());
+  }
+
+  // ---- this node -------------------------------------------------------------------------------
+
+  /** The replicas in the directory were started, so the status lists all of them from now on. */
+  void start() {
+    isStarted = true;
+  }
+
+  @Override
+  public Optional<String> behind() {
+    if (!hasHeardEnough && !heard.containsAll(members().keySet())) {
+      return Optional.of("the node is asking the others for its further groups");
+    } else if (isNew) {
+      return Optional.of("the node is new, and waits until no silent voter is left to replace");
+    }
+    return replicas.further().values().stream()
+        .filter(hosted -> !hosted.isRemoved() && !isMoving(hosted))
+        .flatMap(
+            hosted -> hosted.behind().map(why -> "group " + hosted.name() + ": " + why).stream())
+        .reduce((some, more) -> some + "; " + more);
+  }
+
+  @Override
+  public void describe(NodeStatusProto.Builder status) {
+    if (isStarted) {
+      describeStarted(status);
+    }
+  }
+
+  private void describeStarted(NodeStatusProto.Builder status) {
+    status
+        .setCluster(host.settings().cluster())
+        .setId(host.id())
+        .setReplicas(host.settings().replicas())
+        .setActivity(activity)
+        .setIsNew(isNew)
+        .putGroups(
+            Layout.FIRST,
+            describe(first).clearVoters().putAllVoters(first.membership().addresses()).build());
+    startFailures.forEach(
+        (name, why) ->
+            status.putGroups(name, ReplicaStatusProto.newBuilder().setFailure(why).build()));
+    replicas.further().forEach((name, hosted) -> status.putGroups(name, describe(hosted)));
+  }
+
+  private ReplicaStatusProto describe(HostedReplica hosted) {
+    ReplicaStatusProto.Builder status =
+        ReplicaStatusProto.newBuilder().setMoving(moving.contains(hosted.name()));
+    if (hosted.isRemoved()) {
+      return status.build();
+    }
+    hosted.started().ifPresent(replica -> status.mergeFrom(describe(replica).build()));
+    hosted.failure().ifPresent(why -> status.setFailure(String.valueOf(why.getMessage())));
+    return status.build();
+  }
+
+  private static ReplicaStatusProto.Builder describe(Replica replica) {
+    boolean isLive = replica.health().live().isYes();
+    ReplicaStatusProto.Builder status =
+        ReplicaStatusProto.newBuilder()
+            .setCaughtUp(isLive && replica.caughtUp().behind().isEmpty())
+            .setLeads(isLive && replica.server().isReadyLeader())
+            .setUnfit(replica.health().isUnfit())
+            .setTerm(replica.server().term())
+            .setLeader(replica.leader().orElse(""));
+    replica
+        .state()
+        .serving()
+        .failure()
+        .ifPresent(why -> status.setFailure(String.valueOf(why.getMessage())));
+    RaftGroup.Configuration members = replica.server().configuration();
+    return members.index() < 0
+        ? status
+        : status.putAllVoters(members.voters()).setVotersIndex(members.index());
+  }
+
+  /** Sets the activity of placement, which this node reports while it leads the first group. */
+  void report(String doing) {
+    activity = doing;
+  }
+
+  /** Reports that a replica which the catalog wants here could not be started. */
+  void reportFailedStart(String group, String why) {
+    startFailures.put(group, why);
+  }
+
+  /** Takes note of the replicas that the catalog moves to this node or away from it. */
+  void follow(PlacementCatalog catalog) {
+    moving =
+        catalog.groups().entrySet().stream()
+            .filter(
+                group ->
+                    !group.getValue().containsVoters(host.id())
+                        || group.getValue().getOutgoing().equals(host.id()))
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet());
+    startFailures
+        .keySet()
+        .removeIf(name -> !catalog.wants(name, host.id()) || replicas.find(name).isPresent());
+  }
+
+  /** Whether a replica is on its way to this node or away from it; the others serve meanwhile. */
+  public boolean isMoving(HostedReplica hosted) {
+    return moving.contains(hosted.name()) && !hosted.leader().equals(Optional.of(host.id()));
+  }
+
+  // ---- all nodes -------------------------------------------------------------------------------
+
+  /**
+   * Polls all nodes, beside the catalog as far as this node knows it. Waits for two seconds at
+   * most.
+   */
+  public ClusterView poll() {
+    return poll(sharding.knownPlacement());
+  }
+
+  ClusterView poll(PlacementCatalog catalog) {
+    return poll(catalog, POLL_MILLIS).join();
+  }
+
+  /** Polls for a call by hand, with more time for slow nodes. The future never fails. */
+  CompletableFuture<ClusterView> pollPatiently() {
+    return poll(sharding.knownPlacement(), PATIENT_POLL_MILLIS);
+  }
+
+  private CompletableFuture<ClusterView> poll(PlacementCatalog catalog, long millis) {
+    SortedMap<String, String> members = members();
+    NodeStatusProto.Builder own = first.health().condition().status().toBuilder();
+    if (own.getId().isEmpty()) {
+      describeStarted(own);
+    }
+    Map<String, PeerAnswer> answers = new ConcurrentSkipListMap<>();
+    return CompletableFuture.allOf(
+            members.keySet().stream()
+                .filter(node -> !node.equals(host.id()))
+                .map(
+                    node ->
+                        host.scheduler()
+                            .orTimeout(
+                                ask(node, members.getOrDefault(node, node)),
+                                millis,
+                                TimeUnit.MILLISECONDS)
+                            .thenAccept(answer -> answers.put(node, answer)))
+                .toArray(CompletableFuture<?>[]::new))
+        .handle((nothing, silence) -> new ClusterView(own.build(), members, catalog, answers));
+  }
+
+  /* The view learns the id of a node that has taken the address, and whether that node is new. */
+  private CompletableFuture<PeerAnswer> ask(String node, String address) {
+    Peers peers = first.seat().links();
+    return peers
+        .ask(node, new PeerRequest.AskCondition())
+        .exceptionallyCompose(
+            error ->
+                CompletionCause.of(error) instanceof NeverSentException.OtherNode
+                    ? peers.ask(address, new PeerRequest.AskCondition())
+                    : CompletableFuture.failedFuture(error));
+  }
+
+  /* A new directory replays the members of long ago; its settings know later ones. */
+  private SortedMap<String, String> members() {
+    SortedMap<String, String> members = new TreeMap<>(first.membership().all());
+    if (!first.hasTakenPart()) {
+      host.settings()
+          .members()
+          .forEach(member -> members.putIfAbsent(member.id(), member.address()));
+    }
+    return members;
+  }
+
+  // ---- after a start ---------------------------------------------------------------------------
+
+  /** Whether the node is not ready until it has seen another view. */
+  boolean waitsForView() {
+    return !hasHeardEnough || isNew;
+  }
+
+  /**
+   * Whether another view could show a group that counts this node. Only a replica that has caught
+   * up knows all nodes, but it polls before, so that a node which misses nothing is ready at once.
+   */
+  boolean isDiscovering(boolean isCaughtUp) {
+    return isCaughtUp ? !hasHeardAll || isNew : !heard.containsAll(members().keySet());
+  }
+
+  /** The groups that count this node, and have no replica here. */
+  List<ClusterView.Configuration> missing(ClusterView view) {
+    return view.groupsOf(host.id()).stream()
+        .filter(group -> replicas.find(group.group()).isEmpty())
+        .toList();
+  }
+
+  /**
+   * Takes note of a view.
+   *
+   * @param isCaughtUp whether the first group had caught up before the poll; the {@link #missing}
+   *     replicas must have been started then
+   */
+  void discovered(ClusterView view, boolean isCaughtUp) {
+    if (missing(view).isEmpty()) {
+      heard.addAll(view.reporters()); // an answer stays true when its node goes away
+    } else {
+      heard.clear();
+    }
+    if (isNew
+        && (view.nodes().keySet().stream().allMatch(view::hasAnswered)
+            || (isCaughtUp && !isRepairing(view)))) {
+      isNew = false;
+    }
+    if (isCaughtUp) {
+      Set<String> nodes = view.members().keySet();
+      hasHeardAll = nodes.stream().allMatch(view::hasAnswered);
+      boolean areEnough =
+          isMajority(nodes, view)
+              || (host.settings().keepsLearners()
+                  && isMajority(view.group(Layout.FIRST).voters(), view));
+      if (hasHeardAll || (areEnough && ++polls >= PATIENT_POLLS)) {
+        hasHeardEnough = true;
+      }
+    }
+  }
+
+  private static boolean isMajority(Set<String> nodes, ClusterView view) {
+    return nodes.stream().filter(view::hasAnswered).count() > nodes.size() / 2;
+  }
+
+  /* An operator takes the next host away when this node is ready. Release 0.3 repairs no sooner. */
+  private boolean isRepairing(ClusterView view) {
+    Layout layout = view.layout(view.catalog().groups().keySet());
+    String leader = layout.first().leader();
+    return (leader == null || view.replica(leader, Layout.FIRST).getVotersCount() > 0)
+        && !view.catalog().content().getPaused()
+        && Planner.obstacle(view, first).isEmpty()
+        && layout.all().stream().anyMatch(group -> PlacementPlan.isRepairing(layout, group));
+  }
+}

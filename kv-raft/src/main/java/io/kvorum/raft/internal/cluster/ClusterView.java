@@ -1,0 +1,398 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster;
+
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.internal.node.GroupFolder;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.placement.Layout;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
+import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Refusal;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The nodes and groups of a cluster as one poll has found them, beside the catalog. Immutable. */
+public final class ClusterView {
+
+  private static final ReplicaStatusProto NO_REPLICA = ReplicaStatusProto.getDefaultInstance();
+
+  /**
+   * The voters of a further group, as one of its replicas knows them.
+   *
+   * @param index of the log entry that names them
+   * @param members the address of each voter, by name
+   */
+  record Configuration(String group, long index, SortedMap<String, String> members) {
+
+    static Configuration of(String group, ReplicaStatusProto replica) {
+      return new Configuration(
+          group, replica.getVotersIndex(), new TreeMap<>(replica.getVotersMap()));
+    }
+
+    boolean has(String node) {
+      return members.containsKey(node);
+    }
+
+    boolean hasAnyOf(Set<String> nodes) {
+      return !Collections.disjoint(members.keySet(), nodes);
+    }
+  }
+
+  private final NodeStatusProto own;
+  private final SortedMap<String, String> members;
+  private final PlacementCatalog catalog;
+  private final SortedMap<String, NodeStatusProto> statuses = new TreeMap<>();
+  private final Set<String> old = new TreeSet<>(); // answer with a release that has no status
+  private final Set<String> impersonated = new TreeSet<>(); // another node answers in their place
+  private final SortedMap<String, List<Configuration>> configurations = new TreeMap<>();
+  private final boolean hasNewNode;
+
+  /**
+   * @param own the status of the node that has polled
+   * @param members the address of each node that was asked, by name
+   * @param answers by node. A node whose answer cannot be used counts as silent
+   */
+  ClusterView(
+      NodeStatusProto own,
+      SortedMap<String, String> members,
+      PlacementCatalog catalog,
+      Map<String, PeerAnswer> answers) {
+    this.own = own;
+    this.members = members;
+    this.catalog = catalog;
+    statuses.put(own.getId(), own);
+    boolean isAnyNew = own.getIsNew();
+    for (Map.Entry<String, PeerAnswer> answer : answers.entrySet()) {
+      String node = answer.getKey();
+      if (answer.getValue() instanceof PeerAnswer.Refused refused
+          && refused.refusal() == Refusal.INVALID) {
+        old.add(node);
+      } else if (answer.getValue() instanceof PeerAnswer.Condition condition
+          && isValid(condition.status())) {
+        NodeStatusProto status = condition.status();
+        isAnyNew |= status.getIsNew();
+        if (status.getId().isEmpty() || status.getId().equals(node)) {
+          statuses.put(node, status);
+        } else {
+          impersonated.add(node);
+        }
+      }
+    }
+    this.hasNewNode = isAnyNew;
+    for (NodeStatusProto status : statuses.values()) {
+      status
+          .getGroupsMap()
+          .forEach(
+              (name, replica) -> {
+                if (!name.equals(Layout.FIRST) && replica.getVotersCount() > 0) {
+                  configurations
+                      .computeIfAbsent(name, absent -> new ArrayList<>())
+                      .add(Configuration.of(name, replica));
+                }
+              });
+    }
+  }
+
+  private boolean isValid(NodeStatusProto status) {
+    try {
+      status
+          .getGroupsMap()
+          .forEach(
+              (name, replica) -> {
+                if (!name.equals(Layout.FIRST)) {
+                  GroupFolder.checkName(name); // it becomes the name of a directory
+                  replica.getVotersMap().forEach(Member::of);
+                }
+              });
+      return !status.getCluster().isEmpty() && status.getCluster().equals(own.getCluster());
+    } catch (InvalidArgumentException e) {
+      return false;
+    }
+  }
+
+  // ---- nodes -----------------------------------------------------------------------------------
+
+  /** The catalog of placement that the view goes by. */
+  public PlacementCatalog catalog() {
+    return catalog;
+  }
+
+  /** The voters and learners of the first group, with their addresses. */
+  SortedMap<String, String> members() {
+    return members;
+  }
+
+  /** The members of the first group, and all nodes that a group counts, with their addresses. */
+  public SortedMap<String, String> nodes() {
+    SortedMap<String, String> nodes = new TreeMap<>(firstVoters());
+    names().forEach(name -> nodes.putAll(voters(name)));
+    catalog.groups().values().stream()
+        .map(PlacementProto.Group::getIncoming)
+        .filter(node -> !node.isEmpty())
+        .forEach(node -> nodes.putIfAbsent(node, ""));
+    nodes.putAll(members);
+    return nodes;
+  }
+
+  /** Whether a node runs. */
+  public boolean hasAnswered(String node) {
+    return statuses.containsKey(node) || old.contains(node);
+  }
+
+  /** The nodes that have listed their groups. */
+  Set<String> reporters() {
+    return statuses.keySet();
+  }
+
+  /** Whether a node on an empty directory waits to take the place of a silent node. */
+  boolean hasNewNode() {
+    return hasNewNode;
+  }
+
+  /** Whether a node is silent, and another node answers at its address. */
+  boolean isDisplaced(String node) {
+    if (hasAnswered(node)) {
+      return false;
+    }
+    String address = nodes().get(node);
+    return impersonated.contains(node)
+        || reporters().stream()
+            .anyMatch(other -> members.getOrDefault(other, other).equals(address));
+  }
+
+  /** The nodes that run with another number of replicas than this node, or with none. */
+  List<String> dissenters() {
+    return members.keySet().stream()
+        .filter(this::hasAnswered)
+        .filter(node -> status(node).getReplicas() != own.getReplicas())
+        .toList();
+  }
+
+  private NodeStatusProto status(String node) {
+    return statuses.getOrDefault(node, NodeStatusProto.getDefaultInstance());
+  }
+
+  /** The status of a node's replica; an empty status if the node is silent or has no replica. */
+  ReplicaStatusProto replica(String node, String group) {
+    return status(node).getGroupsOrDefault(group, NO_REPLICA);
+  }
+
+  // ---- configurations --------------------------------------------------------------------------
+
+  private Set<String> names() {
+    Set<String> names = new TreeSet<>(catalog.groups().keySet());
+    names.addAll(configurations.keySet());
+    return names;
+  }
+
+  /**
+   * The newest configuration of each group of this name. Configurations that share no member are of
+   * two groups.
+   */
+  List<Configuration> named(String group) {
+    List<Configuration> newest = new ArrayList<>();
+    Set<String> seen = new HashSet<>();
+    for (Configuration each :
+        configurations.getOrDefault(group, List.of()).stream()
+            .sorted(Comparator.comparingLong(Configuration::index).reversed())
+            .toList()) {
+      if (!each.hasAnyOf(seen)) {
+        newest.add(each);
+      }
+      seen.addAll(each.members().keySet());
+    }
+    return newest;
+  }
+
+  /** The further groups that count a node as a member, in the order of their names. */
+  List<Configuration> groupsOf(String node) {
+    return configurations.keySet().stream()
+        .flatMap(group -> named(group).stream())
+        .filter(configuration -> configuration.has(node))
+        .toList();
+  }
+
+  /**
+   * The groups that may never go on without a silent node: those without a majority that answers,
+   * and those with routes of which no replica answers.
+   */
+  Set<String> strandedWithout(String node, Collection<String> routed) {
+    Set<String> stranded = new TreeSet<>();
+    for (Configuration each : groupsOf(node)) {
+      if (each.members().keySet().stream().filter(this::hasAnswered).count()
+          <= each.members().size() / 2) {
+        stranded.add(each.group());
+      }
+    }
+    if (old.isEmpty()) {
+      routed.stream().filter(group -> named(group).isEmpty()).forEach(stranded::add);
+    }
+    return stranded;
+  }
+
+  /**
+   * The configuration of a further group: that of its leader, or else the newest. A node that was
+   * away may bring a group of its own with the name of a placed group. That group does not count
+   * while the placed group may exist.
+   */
+  Optional<Configuration> configuration(String name) {
+    Set<String> placed = placed(name).getVotersMap().keySet();
+    boolean mayBeSilent =
+        placed(name).getFounding()
+            || placed.stream().anyMatch(node -> members.containsKey(node) && !hasAnswered(node));
+    List<Configuration> found = named(name);
+    return found.stream()
+        .filter(each -> each.hasAnyOf(placed))
+        .findFirst()
+        .or(
+            () ->
+                found.stream()
+                    .filter(each -> each.members().size() > 1 || !mayBeSilent)
+                    .findFirst())
+        .map(
+            newest ->
+                leader(name, newest.members().keySet())
+                    .filter(leader -> !old.contains(leader))
+                    .map(leader -> Configuration.of(name, replica(leader, name)))
+                    .orElse(newest));
+  }
+
+  /** The voters of a further group, as its replicas report them or else as the catalog does. */
+  Map<String, String> voters(String name) {
+    return configuration(name)
+        .<Map<String, String>>map(Configuration::members)
+        .orElse(placed(name).getVotersMap());
+  }
+
+  private Map<String, String> firstVoters() {
+    return replica(own.getId(), Layout.FIRST).getVotersMap();
+  }
+
+  private PlacementProto.Group placed(String name) {
+    return catalog.content().getGroupsOrDefault(name, PlacementProto.Group.getDefaultInstance());
+  }
+
+  /* A deposed leader may not know it yet. A release without a status is named by its followers. */
+  private Optional<String> leader(String group, Set<String> nodes) {
+    return nodes.stream()
+        .filter(node -> replica(node, group).getLeads())
+        .max(Comparator.comparingLong(node -> replica(node, group).getTerm()))
+        .filter(node -> !isDeposed(group, replica(node, group)))
+        .or(
+            () ->
+                nodes.stream()
+                    .map(node -> replica(node, group).getLeader())
+                    .filter(old::contains)
+                    .findFirst());
+  }
+
+  /* Release 0.3 reports no term. */
+  private boolean isDeposed(String group, ReplicaStatusProto leader) {
+    return leader.getTerm() > 0
+        && leader.getVotersMap().keySet().stream()
+            .anyMatch(voter -> replica(voter, group).getTerm() > leader.getTerm());
+  }
+
+  // ---- groups ----------------------------------------------------------------------------------
+
+  /** The first group, then the further groups in the order of their names. */
+  public List<Layout.Group> groups() {
+    return Stream.concat(Stream.of(Layout.FIRST), names().stream()).map(this::group).toList();
+  }
+
+  /** A further group, or {@link Layout#FIRST}. */
+  Layout.Group group(String name) {
+    return group(name, Layout.Faults.NONE);
+  }
+
+  private Layout.Group group(String name, Layout.Faults history) {
+    boolean isFirst = name.equals(Layout.FIRST);
+    Set<String> voters = new TreeSet<>((isFirst ? firstVoters() : voters(name)).keySet());
+    Set<String> replicas = isFirst ? members.keySet() : voters;
+    String incoming = placed(name).getIncoming();
+    return new Layout.Group(
+        name,
+        voters,
+        select(
+            replicas, node -> replica(node, name).getCaughtUp() || (isFirst && old.contains(node))),
+        leader(name, replicas).orElse(null),
+        incoming.isEmpty() || voters.contains(incoming) ? null : incoming,
+        new Layout.Faults(
+            select(replicas, node -> replica(node, name).getUnfit() || status(node).hasUnfit()),
+            history.failed(),
+            history.isCopyLate(),
+            history.failedCopies()));
+  }
+
+  private static Set<String> select(Set<String> nodes, Predicate<String> test) {
+    return nodes.stream().filter(test).collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** The layout of these further groups, in which each silent node counts as lost. */
+  Layout layout(Collection<String> further) {
+    return layout(
+        further,
+        node -> hasAnswered(node) ? Layout.Presence.UP : Layout.Presence.LOST,
+        group -> Layout.Faults.NONE);
+  }
+
+  /** The input of the plan, with what earlier views have shown. */
+  Layout layout(
+      Collection<String> further,
+      Function<String, Layout.Presence> presence,
+      Function<String, Layout.Faults> faults) {
+    Map<String, Layout.Node> nodes = new TreeMap<>();
+    for (String id : nodes().keySet()) {
+      nodes.put(
+          id,
+          new Layout.Node(
+              id,
+              catalog.content().getZonesOrDefault(id, ""),
+              presence.apply(id),
+              catalog.content().containsDrained(id),
+              !status(id).hasUnfit() && !status(id).hasBehind()));
+    }
+    return new Layout(
+        own.getReplicas(),
+        nodes,
+        group(Layout.FIRST, faults.apply(Layout.FIRST)),
+        further.stream().map(name -> group(name, faults.apply(name))).toList());
+  }
+
+  /** The number of voters that a group should have. */
+  public int wanted(Layout.Group group) {
+    boolean isPlaced = group.isFirst() || catalog.content().containsGroups(group.name());
+    return own.getReplicas() > 0 && isPlaced ? own.getReplicas() : group.voters().size();
+  }
+
+  /** What placement does, or what holds it up. */
+  public String activity() {
+    String leader = group(Layout.FIRST).leader();
+    if (own.getReplicas() == 0) {
+      return "off: members change by calls alone";
+    } else if (leader == null) {
+      return "waiting: the first group has no leader";
+    }
+    String activity = status(leader).getActivity();
+    return activity.isEmpty()
+        ? "waiting: " + leader + " has not begun to place replicas"
+        : activity;
+  }
+}

@@ -1,0 +1,688 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster;
+
+import io.kvorum.api.GroupExistsException;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KvException;
+import io.kvorum.api.UnavailableException;
+import io.kvorum.fsm.interpret.Lineage;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.raft.internal.hosting.HostedReplica;
+import io.kvorum.raft.internal.hosting.Replicas;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.placement.Layout;
+import io.kvorum.raft.internal.placement.LeaderMoves;
+import io.kvorum.raft.internal.placement.PlacementCatalog;
+import io.kvorum.raft.internal.placement.PlacementPlan;
+import io.kvorum.raft.internal.placement.Step;
+import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.replica.Membership;
+import io.kvorum.raft.internal.replica.Replica;
+import io.kvorum.raft.internal.rpc.Peers;
+import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.shard.Sharding;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which replicas of further groups this node starts and deletes, and has the leaders of
+ * groups take steps. Calls by hand run in the caller's thread. All other work runs in rounds on one
+ * thread. A round begins with a new view, so any step may fail or be cut short. Thread-safe.
+ */
+public final class Reconciler {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
+  private static final Duration STEP = Duration.ofSeconds(10);
+  private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long SLOWEST_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long DISCOVERY_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final String FAILED = "failed";
+
+  private final Host host;
+  private final Scheduler scheduler;
+  private final Replica first;
+  private final Replicas replicas;
+  private final Sharding sharding;
+  private final ClusterMonitor monitor;
+  private final ExecutorService thread;
+  private final SortedMap<String, Long> counts = new ConcurrentSkipListMap<>();
+  private volatile boolean closed;
+  private volatile @Nullable ClusterView newest;
+
+  // Of the rounds.
+  private final Planner planner;
+  private final LeaderMoves leaderMoves;
+  private long polledAt;
+  private long routesFollowedAt;
+  private String lastError = "";
+
+  public Reconciler(Host host, Replicas replicas, Sharding sharding) {
+    this.host = host;
+    this.scheduler = host.scheduler();
+    this.first = replicas.first();
+    this.replicas = replicas;
+    this.sharding = sharding;
+    this.monitor = new ClusterMonitor(host, replicas, sharding);
+    this.planner = new Planner(scheduler, first, sharding, monitor);
+    this.thread = scheduler.pool("kvorum-" + host.id() + "-reconciler", 1);
+    this.leaderMoves = new LeaderMoves(host.settings().electionMax(), scheduler);
+    this.routesFollowedAt = scheduler.nanos();
+    Stream.of(Step.Kind.values()).forEach(kind -> counts.put(countedAs(kind), 0L));
+    counts.put(FAILED, 0L);
+  }
+
+  public ClusterMonitor monitor() {
+    return monitor;
+  }
+
+  /** Begins the rounds, once the replicas in the directory were started. */
+  public void start() {
+    monitor.start();
+    begin();
+  }
+
+  /** Breaks off the round. A replica that is being started or deleted is not disturbed. */
+  public synchronized void close() {
+    closed = true;
+    var unused = thread.shutdownNow();
+  }
+
+  /** The view of the last round; empty unless this node plans. */
+  public Optional<ClusterView> newest() {
+    return closed || !first.server().isReadyLeader()
+        ? Optional.empty()
+        : Optional.ofNullable(newest);
+  }
+
+  /** How many steps of placement this node has taken, by kind. */
+  public SortedMap<String, Long> counts() {
+    return new TreeMap<>(counts);
+  }
+
+  private static String countedAs(Step.Kind kind) {
+    return kind.name().toLowerCase(Locale.ROOT);
+  }
+
+  private boolean isPlaced() {
+    return host.settings().replicas() > 0;
+  }
+
+  // ---- rounds ----------------------------------------------------------------------------------
+
+  private synchronized void begin() {
+    if (!closed) {
+      thread.execute(this::round);
+    }
+  }
+
+  private void round() {
+    if (closed || !first.health().live().isYes()) {
+      return;
+    }
+    try {
+      attempt("following the routes", this::followRoutes);
+      attempt("planning", this::reconcile);
+    } finally {
+      long pause = isPlaced() ? host.settings().electionMin().toNanos() / 2 : SLOWEST_NANOS;
+      scheduler.later(
+          Math.min(pause, monitor.waitsForView() ? SOON_NANOS : SLOWEST_NANOS), this::begin);
+    }
+  }
+
+  /* Nothing was promised to a caller, and the next round begins anew. */
+  private Optional<String> attempt(String what, Runnable work) {
+    try {
+      work.run();
+      return Optional.empty();
+    } catch (KvException | InvalidArgumentException | IllegalStateException e) {
+      String why = what + " has failed: " + e.getMessage();
+      if (!closed && !why.equals(lastError)) {
+        LOG.info("{}: {}", host.id(), why);
+      }
+      lastError = why;
+      counts.merge(FAILED, 1L, Long::sum);
+      monitor.report(why);
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void reconcile() {
+    PlacementCatalog known = isPlaced() ? sharding.knownPlacement() : PlacementCatalog.NONE;
+    monitor.follow(known);
+    boolean isCaughtUp = first.caughtUp().behind().isEmpty();
+    boolean plans = isPlaced() && first.server().isReadyLeader();
+    boolean follows =
+        isCaughtUp && !known.groups().keySet().stream().allMatch(name -> isInStep(known, name));
+    boolean discovers =
+        monitor.isDiscovering(isCaughtUp)
+            && (monitor.waitsForView() || scheduler.nanos() - polledAt >= DISCOVERY_NANOS);
+    if (!plans) {
+      newest = null;
+      monitor.report("");
+      if (!follows && !discovers) {
+        return;
+      }
+    }
+    // The catalog says nothing about replicas that start after it was read.
+    Map<String, HostedReplica> before = Map.copyOf(replicas.further());
+    ClusterView view =
+        monitor.poll(plans || follows ? sharding.placement(scheduler.deadline(STEP)) : known);
+    polledAt = scheduler.nanos();
+    if (follows) {
+      followPlacement(view, before);
+    }
+    if (monitor.isDiscovering(isCaughtUp)) {
+      if (isCaughtUp) {
+        monitor.missing(view).forEach(group -> replicas.takeUp(group.group(), group.members()));
+      }
+      monitor.discovered(view, isCaughtUp);
+    }
+    if (plans) {
+      newest = view;
+      takeAll(planner.plan(view, scheduler.deadline(STEP)), view);
+    }
+  }
+
+  // ---- this node's replicas, by the routes -----------------------------------------------------
+
+  /* Ends the replicas of retired groups, and those from before a recovery or restore. */
+  private void followRoutes() {
+    if (scheduler.nanos() - routesFollowedAt < SLOWEST_NANOS || !sharding.knowsRoutes()) {
+      return;
+    }
+    routesFollowedAt = scheduler.nanos();
+    for (HostedReplica hosted : replicas.further().values()) {
+      attempt("following the routes of group " + hosted.name(), () -> followRoutes(hosted));
+    }
+  }
+
+  private void followRoutes(HostedReplica hosted) {
+    String name = hosted.name();
+    Lineage lineage = hosted.lineage();
+    if ((sharding.isRetired(name) || sharding.forks().isOutdated(name, lineage))
+        && !wasNeverRouted(hosted)) {
+      discard(hosted);
+    } else if (hosted.failure().isEmpty()) {
+      sharding.forks().note(name, lineage);
+    }
+  }
+
+  /** Release 0.2 let other nodes make a second group of a name, which was never told of routes. */
+  public static boolean wasNeverRouted(HostedReplica hosted) {
+    return hosted.failure().isEmpty()
+        && hosted.replica().hasTakenPart()
+        && StateReads.twoPhases(hosted.replica().state().store()).holdingsTs() == 0;
+  }
+
+  /* A replica of an older history may have writes that the group has lost, so its data are kept. */
+  private void discard(HostedReplica hosted) {
+    String name = hosted.name();
+    replicas.runExclusively(
+        () -> {
+          if (replicas.isClosed() || !replicas.further().containsValue(hosted)) {
+            return;
+          } else if (!sharding.isRetired(name)
+              && sharding.forks().isOutdated(name, hosted.lineage())) {
+            LOG.warn(
+                "{}: group {} was recovered or restored; its old replica is set aside",
+                host.id(),
+                name);
+            replicas.setAside(name);
+          } else {
+            LOG.info("{}: its replica of group {} is not needed, and is deleted", host.id(), name);
+            replicas.delete(name);
+          }
+        });
+  }
+
+  // ---- this node's replicas, by the catalog of placement ---------------------------------------
+
+  private void followPlacement(ClusterView view, Map<String, HostedReplica> before) {
+    for (String name : view.catalog().groups().keySet()) {
+      HostedReplica own = before.get(name);
+      if (closed
+          || !replicas.find(name).equals(Optional.ofNullable(own))
+          || isInStep(view.catalog(), name)) {
+        continue;
+      }
+      attempt(
+              "placing group " + name + " on " + host.id(),
+              own == null ? () -> startPlaced(name, view) : () -> discardPlaced(own, view))
+          .filter(why -> own == null)
+          .ifPresent(why -> monitor.reportFailedStart(name, why));
+    }
+  }
+
+  /* A replica that has failed stays until its group has replaced it. */
+  private boolean isInStep(PlacementCatalog catalog, String name) {
+    HostedReplica own = replicas.find(name).orElse(null);
+    if (!catalog.wants(name, host.id())) {
+      // During a pause the operator may change members by hand, so the catalog says too little.
+      return own == null || catalog.content().getPaused();
+    }
+    // The group may have to take this node in, whose replica still counts itself as a member.
+    return own != null
+        && !own.isRemoved()
+        && !(catalog.content().getGroupsOrThrow(name).getIncoming().equals(host.id())
+            && own.running().filter(Replica::hasTakenPart).isPresent()
+            && own.behind().isPresent());
+  }
+
+  private void startPlaced(String name, ClusterView view) {
+    checkMayStart(name);
+    PlacementProto.Group placed = view.catalog().content().getGroupsOrThrow(name);
+    if (placed.getFounding()) {
+      SortedMap<String, String> voters = new TreeMap<>(placed.getVotersMap());
+      voters.put(host.id(), host.settings().self().address());
+      HostedReplica unused =
+          add(
+              name,
+              voters.entrySet().stream()
+                  .map(voter -> voter.getKey() + "=" + voter.getValue())
+                  .collect(Collectors.joining(",")));
+    } else {
+      // The catalog may still name a voter that was just removed.
+      view.configuration(name)
+          .filter(group -> group.has(host.id()) || placed.getIncoming().equals(host.id()))
+          .ifPresent(group -> replicas.join(name, group.members()));
+    }
+  }
+
+  private void discardPlaced(HostedReplica own, ClusterView view) {
+    Layout.Group group = view.group(own.name());
+    // A group of this node alone is no copy of a placed group that only has the same name.
+    List<ClusterView.Configuration> named = view.named(own.name());
+    boolean isNamesake =
+        named.size() > 1
+            && named.stream().anyMatch(each -> each.members().keySet().equals(Set.of(host.id())));
+    // A replica that has caught up is a member, whatever replicas of an older history report.
+    if (own.behind().isEmpty() || isNamesake) {
+      return;
+    } else if (PlacementPlan.mayDiscard(group, host.id(), host.settings().replicas())) {
+      discard(own);
+    } else if (own.started().filter(replica -> !replica.hasTakenPart()).isPresent()
+        && worksWithoutSelf(group)) {
+      endCancelledCopy(own.name());
+    }
+  }
+
+  private boolean worksWithoutSelf(Layout.Group group) {
+    return group.hasQuorum() && !group.voters().contains(host.id());
+  }
+
+  /*
+   * The copy keeps the next node from joining. The leader may still make this node a voter for an
+   * election timeout after its last answer, and the group may then need its vote.
+   */
+  private void endCancelledCopy(String name) {
+    replicas.unload(name);
+    scheduler.pause(2 * host.settings().electionMax().toNanos(), "while a copy was cancelled");
+    ClusterView view = monitor.poll();
+    if (worksWithoutSelf(view.group(name))) {
+      LOG.info("{}: its copy of group {} was cancelled, and is deleted", host.id(), name);
+      replicas.delete(name);
+    } else {
+      HostedReplica unused = replicas.join(name, view.voters(name));
+    }
+  }
+
+  // ---- this node's replicas, by hand -----------------------------------------------------------
+
+  /**
+   * Starts a replica that founds its group with these members, or joins the group if it runs.
+   *
+   * @param members {@code id=host:port,...}, this node included
+   * @throws GroupExistsException if that would be a second group of this name
+   */
+  public HostedReplica add(String name, String members) {
+    Set<String> given = Member.group(members).keySet();
+    return replicas.exclusively(
+        () -> {
+          checkMayStart(name);
+          Optional<ClusterView.Configuration> existing =
+              replicas.wouldStartEmpty(name) ? existing(name, given) : Optional.empty();
+          return existing
+              .filter(group -> !group.members().keySet().equals(given))
+              .map(group -> replicas.join(name, group.members()))
+              .orElseGet(() -> replicas.found(name, members));
+        });
+  }
+
+  /* The group that a new replica with these members belongs to; empty if it may found one. */
+  private Optional<ClusterView.Configuration> existing(String name, Set<String> members) {
+    ClusterView view = monitor.pollPatiently().join();
+    // A group of one begins at once, and a node on an empty disk has no routes of its own yet.
+    boolean asksForRoutes =
+        members.size() == 1
+            && !first.hasTakenPart()
+            && view.reporters().size() > view.members().size() / 2;
+    boolean isRouted =
+        asksForRoutes ? sharding.isRouted(name) : sharding.knownGroups().contains(name);
+    List<ClusterView.Configuration> found = view.named(name);
+    Optional<ClusterView.Configuration> meant =
+        found.stream().filter(group -> group.hasAnyOf(members)).findFirst();
+    if (meant.isPresent()) {
+      return meant;
+    } else if (!found.isEmpty()
+        && (members.size() > 1
+            || sharding.knownPlacement().groups().containsKey(name)
+            || sharding.isRouted(name))) {
+      // Without routes or placement, each node may keep a group of one under the same name.
+      throw new GroupExistsException(
+          "group "
+              + name
+              + " exists with the members "
+              + found.get(0).members().keySet()
+              + ": call groups().join(name) to take part, or choose another name");
+    } else if (isRouted && view.reporters().containsAll(members)) {
+      throw new GroupExistsException(
+          "group "
+              + name
+              + " has routes, and none of "
+              + members
+              + " has its data: start the nodes that host it, or restore a backup");
+    }
+    return Optional.empty();
+  }
+
+  /** Starts a replica that joins a group of other nodes. */
+  public HostedReplica join(String name) {
+    return replicas.exclusively(
+        () -> {
+          checkMayStart(name);
+          // A replica that was added while the group could not be reached does not ask to join.
+          if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
+            List<ClusterView.Configuration> found = monitor.pollPatiently().join().named(name);
+            if (!found.isEmpty() && !found.get(0).has(host.id())) {
+              replicas.unload(name);
+              return replicas.join(name, found.get(0).members());
+            }
+          }
+          return replicas.join(name);
+        });
+  }
+
+  private void checkMayStart(String name) {
+    replicas.checkOpen();
+    sharding.checkNotRetired(name);
+  }
+
+  /**
+   * Ends a replica.
+   *
+   * @throws InvalidArgumentException if the routes or the placement need it
+   */
+  public void remove(String name, boolean deleteData) {
+    replicas.runExclusively(
+        () -> {
+          boolean isMember = !replicas.get(name).isRemoved();
+          if (isMember && sharding.isRouted(name)) {
+            throw new InvalidArgumentException(
+                "group " + name + " has routes: it holds a part of the sharded store");
+          } else if (isMember && isPlaced() && sharding.knownPlacement().wants(name, host.id())) {
+            throw new InvalidArgumentException(
+                "the cluster has placed group " + name + " on this node: drain the node instead");
+          } else if (deleteData) {
+            replicas.delete(name);
+          } else {
+            replicas.stop(name);
+          }
+        });
+  }
+
+  /**
+   * Checks the groups that are to get their first routes.
+   *
+   * @throws GroupExistsException if there are two of one name
+   */
+  public void checkUnique(Collection<String> names) {
+    if (sharding.knownGroups().containsAll(names)) {
+      return;
+    }
+    ClusterView view = monitor.pollPatiently().join();
+    for (String name : names) {
+      List<Set<String>> twins =
+          view.named(name).stream().map(group -> group.members().keySet()).toList();
+      if (twins.size() > 1) {
+        throw new GroupExistsException(
+            "several groups are named "
+                + name
+                + ", with the members "
+                + twins
+                + ": remove all but one");
+      }
+    }
+  }
+
+  // ---- steps -----------------------------------------------------------------------------------
+
+  /** Spreads the leaders of the first group and of the routed groups; returns the problems left. */
+  public List<String> balanceLeaders(Deadline deadline) {
+    return LeaderMoves.balance(
+        () -> monitor.poll().layout(sharding.knownGroups()),
+        (step, leader) -> transfer(step, leader, deadline),
+        deadline);
+  }
+
+  private void takeAll(List<Step> steps, ClusterView view) {
+    Set<String> drained = new TreeSet<>(view.catalog().content().getDrainedMap().keySet());
+    steps.stream()
+        .filter(step -> step.kind() == Step.Kind.FORGET)
+        .forEach(step -> drained.remove(step.node()));
+    for (Step step : steps) {
+      // A step can take seconds, and the operator may have paused placement or drained a node.
+      PlacementProto now = sharding.knownPlacement().content();
+      if (closed
+          || !first.server().isReadyLeader()
+          || now.getPaused()
+          || !now.getDrainedMap().keySet().equals(drained)) {
+        return;
+      }
+      Layout.Group group = view.group(step.group());
+      attempt(step.toString(), () -> leaderMoves.take(step, group, () -> take(step, group, view)));
+    }
+  }
+
+  /* The catalog has the steps that add to a further group, or cancel its copy. */
+  private void take(Step step, Layout.Group group, ClusterView view) {
+    LOG.info("{}: {}", host.id(), step);
+    Deadline deadline = scheduler.deadline(STEP);
+    String node = step.node();
+    if (group.isFirst()) {
+      takeInFirst(step, view, deadline);
+    } else if (step.kind() == Step.Kind.LEAD) {
+      transfer(step, Objects.requireNonNull(group.leader()), deadline);
+    } else if (step.kind() == Step.Kind.REMOVE) {
+      // The node's calls would fail with its replica, so it first learns to ask other nodes.
+      ReplicaStatusProto replica = view.replica(node, group.name());
+      if (replica.getCaughtUp() && !replica.getMoving()) {
+        return;
+      }
+      await(
+          deadline,
+          ask(
+              group.name(),
+              List.of(Objects.requireNonNull(group.leader())),
+              new PeerRequest.RemoveMember(node, STEP.toMillis())));
+    }
+    counts.merge(countedAs(step.kind()), 1L, Long::sum);
+  }
+
+  private void takeInFirst(Step step, ClusterView view, Deadline deadline) {
+    Membership membership = first.membership();
+    String node = step.node();
+    String address = view.members().getOrDefault(node, "");
+    long millis = STEP.toMillis();
+    if (step.kind() == Step.Kind.ADD) {
+      await(deadline, membership.changeHere(new PeerRequest.AddMember(node, address, millis)));
+    } else if (step.kind() == Step.Kind.FORGET) {
+      await(deadline, membership.changeHere(new PeerRequest.RemoveMember(node, millis)));
+    } else {
+      await(deadline, membership.demote(node, STEP));
+      if (view.hasAnswered(node)) { // it would ask for that itself, but later
+        await(
+            deadline.anew(),
+            membership.changeHere(new PeerRequest.AddMember(node, address, millis, true)));
+      }
+    }
+  }
+
+  private void transfer(Step step, String leader, Deadline deadline) {
+    Deadline bounded = deadline.atMost(STEP.toMillis());
+    await(
+        bounded,
+        ask(
+            step.group(),
+            List.of(leader),
+            new PeerRequest.Transfer(step.node(), Math.max(1, bounded.remainingMillis()))));
+  }
+
+  /* Completes when one of these members, the leader, has carried the request out. */
+  private CompletableFuture<Void> ask(
+      String group, Collection<String> members, PeerRequest request) {
+    UUID id = group.equals(Layout.FIRST) ? null : host.settings().groupId(group);
+    Peers links = first.seat().links().inGroup(id, first.membership()::all);
+    Map<String, String> refusals = new ConcurrentSkipListMap<>();
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    CompletableFuture<?>[] asked =
+        members.stream()
+            .map(
+                member ->
+                    links
+                        .ask(member, request)
+                        .whenComplete(
+                            (answer, error) -> {
+                              if (answer instanceof PeerAnswer.Refused refused) {
+                                refusals.put(member, refused.why());
+                              } else if (error != null) {
+                                refusals.put(member, CompletionCause.reason(error));
+                              } else {
+                                end.complete(null);
+                              }
+                            }))
+            .toArray(CompletableFuture<?>[]::new);
+    CompletableFuture<Boolean> unused =
+        CompletableFuture.allOf(asked)
+            .handle(
+                (nothing, silence) ->
+                    end.completeExceptionally(
+                        new UnavailableException(refusals.toString(), silence)));
+    return end;
+  }
+
+  private static void await(Deadline deadline, CompletableFuture<Void> work) {
+    Void unused = Waiting.until(deadline, work, UnavailableException::new);
+  }
+
+  // ---- a node that leaves ----------------------------------------------------------------------
+
+  /**
+   * Completes when no further group counts a node that is to be removed. A silent node is removed
+   * from its groups: with a member that never returns, they would not survive the next lost disk.
+   * Fails with InvalidArgumentException if the node runs with such replicas, or a group needs it.
+   */
+  public CompletableFuture<Void> release(PeerRequest.RemoveMember remove) {
+    String node = remove.id();
+    List<String> routed = sharding.knownGroups();
+    return monitor
+        .pollPatiently()
+        .thenCompose(
+            view -> {
+              checkReleasable(view, node, routed);
+              return CompletableFuture.allOf(
+                  view.groupsOf(node).stream()
+                      .map(group -> removeFrom(group, remove))
+                      .toArray(CompletableFuture<?>[]::new));
+            });
+  }
+
+  private static void checkReleasable(ClusterView view, String node, List<String> routed) {
+    List<ClusterView.Configuration> counting = view.groupsOf(node);
+    if (!view.hasAnswered(node)) {
+      Set<String> stranded = view.strandedWithout(node, routed);
+      if (!stranded.isEmpty()) {
+        throw new InvalidArgumentException(
+            "removing "
+                + node
+                + " could strand the groups "
+                + stranded
+                + ", which have no majority that answers: start their members first."
+                + " If all disks of a group are gone for good, start "
+                + node
+                + ", on an empty directory if need be, and remove it while it runs");
+      }
+    } else if (!counting.isEmpty()) {
+      throw new InvalidArgumentException(
+          "node "
+              + node
+              + " is a member of the groups "
+              + counting.stream().map(ClusterView.Configuration::group).toList()
+              + ": "
+              + counting.stream()
+                  .map(group -> wayOut(group, node, routed))
+                  .collect(Collectors.joining("; ")));
+    }
+  }
+
+  private static String wayOut(ClusterView.Configuration group, String node, List<String> routed) {
+    String name = '"' + group.group() + '"';
+    String move =
+        "call groups().join("
+            + name
+            + ") on another node, wait until that is ready, and remove "
+            + node
+            + " from the group";
+    return group.members().size() == 1 && !routed.contains(group.group())
+        ? "call groups().remove("
+            + name
+            + ", deleteData) on "
+            + node
+            + ", or, to keep the group, "
+            + move
+        : move;
+  }
+
+  /* The group may be electing its leader, so all other members are asked. */
+  private CompletableFuture<Void> removeFrom(
+      ClusterView.Configuration group, PeerRequest.RemoveMember remove) {
+    Set<String> others = new TreeSet<>(group.members().keySet());
+    others.remove(remove.id());
+    return ask(group.group(), others, remove)
+        .exceptionally(
+            error -> {
+              throw new UnavailableException(
+                  remove.id()
+                      + " is still a member of group "
+                      + group.group()
+                      + ": "
+                      + error.getMessage(),
+                  error);
+            });
+  }
+}

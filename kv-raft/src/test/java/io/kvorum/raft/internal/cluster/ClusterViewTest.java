@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.raft.internal.placement.PlacementCatalog;
+import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Refusal;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** What follows from the statuses that the nodes report. */
+final class ClusterViewTest {
+
+  private static final String THREE = "4 n1=h:1,n2=h:2,n3=h:3";
+
+  @Test
+  void theNewestMembersCount() {
+    ClusterView view =
+        ofFacts(Map.of("n1", hosts("a", THREE), "n2", hosts("a", "9 n2=h:2,n3=h:3")));
+    assertThat(view.groupsOf("n1")).isEmpty();
+    assertThat(view.groupsOf("n3"))
+        .extracting(ClusterView.Configuration::index)
+        .containsExactly(9L);
+  }
+
+  @Test
+  void aGroupWithoutAMajorityThatAnswersIsStranded() {
+    ClusterView one = ofFacts(Map.of("n1", hosts("a", THREE)));
+    assertThat(one.strandedWithout("n3", List.of("a", "unheard"))).containsExactly("a", "unheard");
+
+    PeerAnswer old = new PeerAnswer.Refused(Refusal.INVALID, "unknown kind");
+    ClusterView two = ofFacts(Map.of("n1", hosts("a", THREE), "n2", old));
+    assertThat(two.strandedWithout("n3", List.of("a", "unheard"))).isEmpty();
+  }
+
+  @Test
+  void aNodeThatStartsOrCannotBeUnderstoodIsSilent() {
+    assertThat(ofFacts(Map.of("n1", hosts("a", THREE))).hasAnswered("n1")).isTrue();
+    for (PeerAnswer answer :
+        List.of(
+            new PeerAnswer.Condition(Map.of()),
+            new PeerAnswer.Condition(Map.of("cluster", "other")),
+            hosts("../a", THREE),
+            hosts("a", ""),
+            hosts("a", "n1=h:1"),
+            hosts("a", "4 n1=h"),
+            hosts("a", "x n1=h:1"))) {
+      assertThat(ofFacts(Map.of("n1", answer)).hasAnswered("n1")).as("%s", answer).isFalse();
+    }
+  }
+
+  @Test
+  void release03GetsItsFactsAndIsUnderstood() {
+    Nodes nodes = new Nodes(3).group("a", "n1", "n1", "n2", "n3");
+    nodes.replica("n1", "a", replica -> replica.setMoving(true));
+    nodes.node("n1").setActivity("idle").setUnfit("slow").setDiskWaitMillis(7);
+    Map<String, String> facts =
+        Map.of(
+            "cluster",
+            "c",
+            "replicas",
+            "3",
+            "activity",
+            "idle",
+            "unfit",
+            "slow",
+            "disk-wait",
+            "7",
+            "group.a",
+            THREE,
+            "state.a",
+            "leads",
+            "moving.a",
+            "");
+    assertThat(new PeerAnswer.Condition(nodes.node("n1").build()).facts()).isEqualTo(facts);
+    assertThat(new PeerAnswer.Condition(new PeerAnswer.Condition(facts).status()).facts())
+        .isEqualTo(facts);
+  }
+
+  @Test
+  void aNodeWhoseAddressAnotherNodeHasIsSilent() {
+    Nodes nodes = new Nodes(3);
+    nodes.node("n3").setId("n4");
+    assertThat(nodes.view().hasAnswered("n3")).isFalse();
+    assertThat(nodes.view().isDisplaced("n3")).isTrue();
+    assertThat(new Nodes(3).stop("n3").view().isDisplaced("n3")).isFalse();
+  }
+
+  private static ClusterView ofFacts(Map<String, PeerAnswer> answers) {
+    NodeStatusProto own = NodeStatusProto.newBuilder().setCluster("c").setId("n9").build();
+    return new ClusterView(own, new TreeMap<>(), PlacementCatalog.NONE, answers);
+  }
+
+  private static PeerAnswer hosts(String group, String voters) {
+    return new PeerAnswer.Condition(Map.of("cluster", "c", "group." + group, voters));
+  }
+}
