@@ -53,8 +53,9 @@ public final class ClusterStatus {
   }
 
   /**
-   * Whether every group keeps a majority that has caught up if this node stops now. The answer
-   * holds for one node at a time: ask again before you stop the next one.
+   * Whether every group keeps a majority that has caught up, on fit disks, if this node stops now.
+   * False also if that is unknown, because the leader of a group has not answered. The answer holds
+   * for one node at a time: ask again before you stop the next one.
    *
    * @throws InvalidArgumentException if the cluster has no such node
    */
@@ -64,8 +65,7 @@ public final class ClusterStatus {
         .filter(each -> each.id.equals(node))
         .findFirst()
         .orElseThrow(() -> new InvalidArgumentException("the cluster has no node " + node))
-        .neededBy
-        .isEmpty();
+        .canStop();
   }
 
   /** A text for each node and group, by the names under which {@code kv status} prints them. */
@@ -77,9 +77,7 @@ public final class ClusterStatus {
         listed(groups.stream().filter(group -> group.lacking() > 0).map(Group::name).toList()));
     for (Node node : nodes) {
       lines.put("node." + node.id, node.toString());
-      lines.put(
-          "can_stop." + node.id,
-          node.neededBy.isEmpty() ? "yes" : "no: needed by " + listed(node.neededBy));
+      lines.put("can_stop." + node.id, node.verdict());
     }
     groups.forEach(group -> lines.put("group." + shown(group.name()), group.toString()));
     return lines;
@@ -111,6 +109,7 @@ public final class ClusterStatus {
     private final boolean isDrained;
     private final List<String> votesIn;
     private final List<String> neededBy;
+    private final List<String> mayBeNeededBy;
 
     Node(String id, String address, ClusterView view, List<Layout.Group> groups) {
       this.id = id;
@@ -119,7 +118,21 @@ public final class ClusterStatus {
       this.isUp = view.hasAnswered(id);
       this.isDrained = view.catalog().content().containsDrained(id);
       this.votesIn = names(groups, group -> group.voters().contains(id));
-      this.neededBy = names(groups, group -> !group.survives(id));
+      this.neededBy = names(groups, group -> view.knowsNeed(group, id) && !group.survives(id));
+      this.mayBeNeededBy = names(groups, group -> !view.knowsNeed(group, id));
+    }
+
+    private boolean canStop() {
+      return neededBy.isEmpty() && mayBeNeededBy.isEmpty();
+    }
+
+    private String verdict() {
+      if (!neededBy.isEmpty()) {
+        return "no: needed by " + listed(neededBy);
+      }
+      return canStop()
+          ? "yes"
+          : "unknown: no leader confirms the voters of " + listed(mayBeNeededBy);
     }
 
     private static List<String> names(List<Layout.Group> groups, Predicate<Layout.Group> test) {

@@ -281,8 +281,13 @@ public final class ClusterView {
         .orElse(placed(name).getVotersMap());
   }
 
+  /* This node's own log may name the voters of long ago. Earlier releases do not report theirs. */
   private Map<String, String> firstVoters() {
-    return replica(own.getId(), Layout.FIRST).getVotersMap();
+    String source =
+        leader(Layout.FIRST, members.keySet())
+            .filter(leader -> replica(leader, Layout.FIRST).getVotersCount() > 0)
+            .orElse(own.getId());
+    return replica(source, Layout.FIRST).getVotersMap();
   }
 
   private PlacementProto.Group placed(String name) {
@@ -374,6 +379,22 @@ public final class ClusterView {
         nodes,
         group(Layout.FIRST, faults.apply(Layout.FIRST)),
         further.stream().map(name -> group(name, faults.apply(name))).toList());
+  }
+
+  /**
+   * Whether this view can tell if a group needs a node. The group's leader must have named the
+   * voters, unless the node has no replica at all.
+   */
+  public boolean knowsNeed(Layout.Group group, String node) {
+    String leader = group.leader();
+    if (leader == null) {
+      return statuses.containsKey(node)
+          && !status(node).containsGroups(group.name())
+          && !group.voters().contains(node);
+    } else if (replica(leader, group.name()).getVotersCount() == 0) { // of an earlier release
+      return replica(own.getId(), group.name()).getCaughtUp();
+    }
+    return members.keySet().containsAll(firstVoters().keySet()); // else some were not asked
   }
 
   /** The number of voters that a group should have. */

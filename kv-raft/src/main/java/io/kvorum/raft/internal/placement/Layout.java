@@ -124,10 +124,17 @@ public record Layout(int replicas, Map<String, Node> nodes, Group first, List<Gr
       return leader != null && healthy() > voters.size() / 2;
     }
 
-    /** Whether a majority that has caught up is left while this node is stopped. */
+    /** Whether a majority that has caught up and is fit is left while this node is stopped. */
     public boolean survives(String node) {
-      return !voters.contains(node)
-          || healthy() - (caughtUp.contains(node) ? 1 : 0) > voters.size() / 2;
+      long left =
+          voters.stream()
+              .filter(
+                  other ->
+                      !other.equals(node)
+                          && caughtUp.contains(other)
+                          && !faults.unfit().contains(other))
+              .count();
+      return !voters.contains(node) || left > voters.size() / 2;
     }
   }
 

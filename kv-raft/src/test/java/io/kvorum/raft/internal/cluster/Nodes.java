@@ -20,13 +20,13 @@ import java.util.function.Consumer;
 /**
  * The statuses of the nodes n1, n2, ... and their catalog. n1 leads n2 and n3 in the first group.
  */
-final class Nodes {
+public final class Nodes {
 
   final PlacementProto.Builder catalog = PlacementProto.newBuilder();
   private final SortedMap<String, NodeStatusProto.Builder> statuses = new TreeMap<>();
   private final Set<String> stopped = new HashSet<>();
 
-  Nodes(int count) {
+  public Nodes(int count) {
     for (int i = 1; i <= count; i++) {
       statuses.put(
           "n" + i, NodeStatusProto.newBuilder().setCluster("c").setId("n" + i).setReplicas(3));
@@ -35,7 +35,7 @@ final class Nodes {
   }
 
   /** Gives a group these voters, which have all caught up. */
-  Nodes group(String name, String leader, String... voters) {
+  public Nodes group(String name, String leader, String... voters) {
     Map<String, String> addresses = addresses(List.of(voters));
     for (String id : name.equals(Layout.FIRST) ? statuses.keySet() : addresses.keySet()) {
       node(id)
@@ -56,18 +56,18 @@ final class Nodes {
     return this;
   }
 
-  NodeStatusProto.Builder node(String id) {
+  public NodeStatusProto.Builder node(String id) {
     return Objects.requireNonNull(statuses.get(id));
   }
 
-  void replica(String id, String group, Consumer<ReplicaStatusProto.Builder> change) {
+  public void replica(String id, String group, Consumer<ReplicaStatusProto.Builder> change) {
     ReplicaStatusProto.Builder replica =
         node(id).getGroupsOrDefault(group, ReplicaStatusProto.getDefaultInstance()).toBuilder();
     change.accept(replica);
     node(id).putGroups(group, replica.build());
   }
 
-  Nodes stop(String id) {
+  public Nodes stop(String id) {
     stopped.add(id);
     return this;
   }
@@ -77,7 +77,7 @@ final class Nodes {
   }
 
   /** As n1 sees them. */
-  ClusterView view() {
+  public ClusterView view() {
     Map<String, PeerAnswer> answers = new TreeMap<>();
     statuses.forEach((id, status) -> answers.put(id, new PeerAnswer.Condition(status.build())));
     answers.keySet().removeAll(stopped);
@@ -89,7 +89,7 @@ final class Nodes {
         answers);
   }
 
-  static SortedMap<String, String> addresses(Collection<String> ids) {
+  public static SortedMap<String, String> addresses(Collection<String> ids) {
     SortedMap<String, String> addresses = new TreeMap<>();
     ids.forEach(id -> addresses.put(id, "h:" + id.substring(1)));
     return addresses;
