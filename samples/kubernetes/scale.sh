@@ -14,7 +14,8 @@ case $wanted in
 esac
 now=$(kubectl get statefulset kv -o 'jsonpath={.spec.replicas}')
 
-# drain FROM TO OPTION...: the pods from one number up to, but without, another one
+# drain FROM TO OPTION...: the pods from one number up to, but without, another one.
+# The command runs in the first of the three seeds that answers.
 drain() {
   number=$1 end=$2
   shift 2
@@ -22,12 +23,33 @@ drain() {
     set -- "$@" "kv-$number"
     number=$((number + 1))
   done
-  kubectl exec kv-0 -- sh /config/kv drain "$@"
+  for pod in kv-0 kv-1 kv-2; do
+    if kubectl exec "$pod" -- sh /config/kv status >/dev/null; then
+      kubectl exec "$pod" -- sh /config/kv drain "$@"
+      return
+    fi
+  done
+  echo "none of kv-0, kv-1 and kv-2 answers" >&2
+  return 1
 }
 
+# An earlier run may have drained the pods that come back.
 if [ "$wanted" -lt "$now" ]; then
-  drain "$wanted" "$now" --timeout 3600
+  drain "$wanted" "$now" --allow-unknown --timeout 3600
 elif [ "$wanted" -gt "$now" ] && [ "$now" -ge 3 ]; then
-  drain "$now" "$wanted" --undo # an earlier run may have drained them
+  drain "$now" "$wanted" --undo
 fi
 kubectl scale statefulset kv --current-replicas="$now" --replicas="$wanted"
+
+# Below three pods the cluster may not have run, so it hears of that only now.
+if [ "$now" -lt 3 ] && [ "$wanted" -gt 3 ]; then
+  attempts=60
+  until drain 3 "$wanted" --undo; do
+    attempts=$((attempts - 1))
+    if [ "$attempts" -eq 0 ]; then
+      echo "scaled, but the pods from kv-3 on may still be drained: run kv drain --undo" >&2
+      exit 1
+    fi
+    sleep 5
+  done
+fi

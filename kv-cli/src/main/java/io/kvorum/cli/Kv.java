@@ -24,6 +24,7 @@ import io.kvorum.cli.member.AddCommand;
 import io.kvorum.cli.member.DrainCommand;
 import io.kvorum.cli.member.InitCommand;
 import io.kvorum.cli.member.MembersCommand;
+import io.kvorum.cli.member.PlacementCommand;
 import io.kvorum.cli.member.RaiseLevelCommand;
 import io.kvorum.cli.member.RemoveCommand;
 import io.kvorum.cli.member.ReplaceCommand;
@@ -67,6 +68,7 @@ import picocli.CommandLine.TypeConversionException;
       RemoveCommand.class,
       ReplaceCommand.class,
       DrainCommand.class,
+      PlacementCommand.class,
       RaiseLevelCommand.class,
       GroupsCommand.class,
       RecoverCommand.class,

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
@@ -18,26 +17,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.PropertiesPropertySource;
 import org.yaml.snakeyaml.Yaml;
 
-/** The files of samples/kubernetes, as far as they run without a cluster. */
+/** The files of samples/kubernetes, as far as they run without a cluster. kv-cli tests scale.sh. */
 @DisabledOnOs(OS.WINDOWS)
 class KubernetesSampleTest {
 
   private static final Path SAMPLES = Path.of("../samples").toAbsolutePath();
-
-  /* Five pods run. It notes all other calls, and fails those that hold the word in FAILS. */
-  private static final String KUBECTL =
-      """
-      #!/bin/sh
-      if [ "$1" = get ]; then echo 5; exit; fi
-      echo "$*" >>calls
-      case "$*" in *"$FAILS"*) exit 1 ;; esac
-      """;
 
   @TempDir Path folder;
 
@@ -76,52 +64,6 @@ class KubernetesSampleTest {
               });
       assertThatThrownBy(context::refresh).hasRootCauseInstanceOf(Accepted.class);
     }
-  }
-
-  @Test
-  void podsAreDrainedBeforeTheyGo() throws Exception {
-    assertThat(scale("3", "nothing")).isZero();
-    assertThat(calls())
-        .containsExactly(
-            "exec kv-0 -- sh /config/kv drain --timeout 3600 kv-3 kv-4",
-            "scale statefulset kv --current-replicas=5 --replicas=3");
-  }
-
-  @Test
-  void podsThatComeBackGetReplicasAgain() throws Exception {
-    assertThat(scale("6", "nothing")).isZero();
-    assertThat(calls())
-        .containsExactly(
-            "exec kv-0 -- sh /config/kv drain --undo kv-5",
-            "scale statefulset kv --current-replicas=5 --replicas=6");
-  }
-
-  @Test
-  void aFailedDrainScalesNothing() throws Exception {
-    assertThat(scale("4", "drain")).isOne();
-    assertThat(calls()).singleElement().asString().contains("drain");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"", "0", "2", "03", "-4", "many"})
-  void aBadNumberIsRefused(String pods) throws Exception {
-    assertThat(scale(pods, "nothing")).isEqualTo(2);
-    assertThat(folder.resolve("calls")).doesNotExist();
-  }
-
-  /* The path holds nothing but the mock, so a real kubectl is never found. */
-  private int scale(String pods, String fails) throws IOException, InterruptedException {
-    Path kubectl = Files.writeString(folder.resolve("kubectl"), KUBECTL);
-    assertThat(kubectl.toFile().setExecutable(true)).isTrue();
-    ProcessBuilder script =
-        new ProcessBuilder("/bin/sh", SAMPLES.resolve("kubernetes/scale.sh").toString(), pods);
-    script.environment().clear();
-    script.environment().putAll(Map.of("PATH", folder.toString(), "FAILS", fails));
-    return run(script);
-  }
-
-  private List<String> calls() throws IOException {
-    return Files.readAllLines(folder.resolve("calls"));
   }
 
   private int run(ProcessBuilder builder) throws IOException, InterruptedException {

@@ -5,6 +5,9 @@ import io.kvorum.api.KvException;
 import io.kvorum.cli.text.JsonObject;
 import io.kvorum.cli.text.Shown;
 import io.kvorum.cli.text.Terminal;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tool.AdminClient;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -24,6 +27,7 @@ import picocli.CommandLine.Spec;
 public final class StatusCommand implements Callable<Integer> {
 
   private static final int FAILED = 1;
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   @Option(
       names = "--at",
@@ -45,9 +49,10 @@ public final class StatusCommand implements Callable<Integer> {
   public Integer call() {
     Terminal terminal = Terminal.of(spec);
     Map<String, String> status;
-    try (RunningMember member =
-        RunningMember.reach(List.of(address), tls.dialling(), group.name())) {
-      status = member.replica().status();
+    try (AdminClient member =
+        new AdminClient(
+            List.of(address), TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+      status = member.status();
       // Older releases report no history, and lack this call. A failed replica queries no other
       // node.
       if (group.name() == null
@@ -67,9 +72,9 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   /* The replica has answered, which decides the exit code. */
-  private static Map<String, String> cluster(RunningMember member) {
+  private static Map<String, String> cluster(AdminClient member) {
     try {
-      return member.replica().clusterStatus();
+      return member.clusterStatus();
     } catch (KvException e) {
       return Map.of("placement", "unknown: " + e.getMessage());
     }

@@ -9,9 +9,7 @@ import io.kvorum.cli.entries.InvalidInputException;
 import io.kvorum.cli.member.MemberOptions;
 import io.kvorum.cli.text.Terminal;
 import io.kvorum.raft.internal.backup.CommitTimes;
-import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tool.RunningGroup;
-import io.kvorum.raft.internal.tool.RunningRoutes;
+import io.kvorum.raft.internal.tool.AdminClient;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
@@ -43,7 +41,7 @@ public final class GroupsCommand {
     return with(
         nodes,
         routes -> {
-          RunningRoutes.Shown shown = routes.ranges();
+          AdminClient.Ranges shown = routes.ranges();
           for (RoutedRange range : shown.ranges()) {
             byte[] start = start(range.keys());
             terminal.print(
@@ -70,7 +68,7 @@ public final class GroupsCommand {
           "Gives the first group routes, so that its keys can be moved to further groups.",
       footer = {"", "This cannot be undone. From then on, back up with kv backup --sharded."})
   int spread(@Mixin MemberOptions nodes) {
-    return with(nodes, RunningRoutes::spread);
+    return with(nodes, AdminClient::spread);
   }
 
   /** {@code kv groups create}. */
@@ -202,12 +200,12 @@ public final class GroupsCommand {
       mixinStandardHelpOptions = true,
       description = "Spreads the leaders over the nodes, and the keys over the groups.")
   int balance(@Mixin MemberOptions nodes) {
-    return with(nodes, RunningRoutes::balance);
+    return with(nodes, AdminClient::balance);
   }
 
   @Spec private @Nullable CommandSpec spec;
 
-  private static RoutedRange at(RunningRoutes routes, Function<KeyRange, Boolean> wanted) {
+  private static RoutedRange at(AdminClient routes, Function<KeyRange, Boolean> wanted) {
     List<RoutedRange> ranges = routes.ranges().ranges();
     return ranges.stream()
         .filter(range -> wanted.apply(range.keys()))
@@ -223,9 +221,9 @@ public final class GroupsCommand {
     return start == null ? FIRST_KEY : start;
   }
 
-  private static int with(MemberOptions nodes, Consumer<RunningRoutes> work) {
-    try (RunningGroup running = nodes.connect()) {
-      work.accept(new RunningRoutes(running, nodes.timeout(), Scheduler.SYSTEM));
+  private static int with(MemberOptions nodes, Consumer<AdminClient> work) {
+    try (AdminClient running = nodes.connect()) {
+      work.accept(running);
     }
     return 0;
   }

@@ -3,10 +3,11 @@ package io.kvorum.cli.large;
 
 import io.kvorum.api.KvException;
 import io.kvorum.cli.data.GroupOption;
-import io.kvorum.cli.data.RunningMember;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.cli.text.Terminal;
-import io.kvorum.raft.internal.remote.RemoteReplica;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.tool.AdminClient;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Spec;
 public final class MoveLargeCommand implements Callable<Integer> {
 
   private static final long PAUSE_MILLIS = 500;
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final double MIB = 1024 * 1024;
 
   @Option(
@@ -49,11 +51,12 @@ public final class MoveLargeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (RunningMember member = RunningMember.reach(addresses, tls.dialling(), group.name())) {
-      RemoteReplica.Moved moved = member.replica().moveLargeValues();
+    try (AdminClient member =
+        new AdminClient(addresses, TIMEOUT, tls.dialling(), group.name(), Scheduler.SYSTEM)) {
+      AdminClient.Moved moved = member.moveLargeValues();
       while (!moved.ended()) {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-        moved = member.replica().moveLargeValues();
+        moved = member.moveLargeValues();
       }
       Terminal.of(spec)
           .print(

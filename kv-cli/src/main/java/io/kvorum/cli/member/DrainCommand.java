@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
-import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tool.RunningGroup;
-import io.kvorum.raft.internal.tool.RunningRoutes;
+import io.kvorum.raft.internal.tool.AdminClient;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,12 +27,17 @@ public final class DrainCommand implements Runnable {
   @Option(names = "--undo", description = "let the nodes have replicas again")
   private boolean undo;
 
+  @Option(
+      names = "--allow-unknown",
+      description = "count a node that the cluster does not know as drained, such as a pending pod")
+  private boolean allowsUnknown;
+
   @Mixin private MemberOptions nodes = new MemberOptions();
 
   @Override
   public void run() {
-    try (RunningGroup running = nodes.connect()) {
-      new RunningRoutes(running, nodes.timeout(), Scheduler.SYSTEM).drain(ids, undo);
+    try (AdminClient running = nodes.connect()) {
+      running.drain(ids, undo, allowsUnknown);
     }
   }
 }

@@ -4,7 +4,7 @@ package io.kvorum.cli.member;
 import io.kvorum.cli.data.GroupOption;
 import io.kvorum.cli.data.TlsFiles;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tool.RunningGroup;
+import io.kvorum.raft.internal.tool.AdminClient;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Mixin;
@@ -36,12 +36,12 @@ public final class MemberOptions {
   }
 
   /** The first group of the nodes; the connection is made at the first call. */
-  public RunningGroup connect() {
+  public AdminClient connect() {
     return connect(new GroupOption());
   }
 
   /** The group that the option selects. */
-  RunningGroup connect(GroupOption group) {
-    return new RunningGroup(addresses, timeout(), tls.dialling(), group.name(), Scheduler.SYSTEM);
+  AdminClient connect(GroupOption group) {
+    return new AdminClient(addresses, timeout(), tls.dialling(), group.name(), Scheduler.SYSTEM);
   }
 }

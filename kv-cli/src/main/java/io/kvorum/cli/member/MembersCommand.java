@@ -3,7 +3,7 @@ package io.kvorum.cli.member;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.cli.data.GroupOption;
-import io.kvorum.raft.internal.tool.RunningGroup;
+import io.kvorum.raft.internal.tool.AdminClient;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -32,7 +32,7 @@ public final class MembersCommand implements Runnable {
     if (command == null) {
       throw new IllegalStateException("not run through picocli");
     }
-    try (RunningGroup running = nodes.connect(group)) {
+    try (AdminClient running = nodes.connect(group)) {
       print(List.copyOf(running.members().values()), command.commandLine().getOut());
     }
   }

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
-import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tool.RunningGroup;
-import io.kvorum.raft.internal.tool.RunningRoutes;
+import io.kvorum.raft.internal.tool.AdminClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -27,8 +25,8 @@ public final class RaiseLevelCommand implements Runnable {
 
   @Override
   public void run() {
-    try (RunningGroup running = nodes.connect()) {
-      new RunningRoutes(running, nodes.timeout(), Scheduler.SYSTEM).raiseFeatureLevel(level);
+    try (AdminClient running = nodes.connect()) {
+      running.raiseFeatureLevel(level);
     }
   }
 }

@@ -2,7 +2,7 @@
 package io.kvorum.cli.member;
 
 import io.kvorum.cli.data.GroupOption;
-import io.kvorum.raft.internal.tool.RunningGroup;
+import io.kvorum.raft.internal.tool.AdminClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -24,7 +24,7 @@ public final class RemoveCommand implements Runnable {
 
   @Override
   public void run() {
-    try (RunningGroup running = nodes.connect(group)) {
+    try (AdminClient running = nodes.connect(group)) {
       running.remove(id);
     }
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.cli.member;
 
-import io.kvorum.raft.internal.tool.RunningGroup;
+import io.kvorum.raft.internal.tool.AdminClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -27,7 +27,7 @@ public final class ReplaceCommand implements Runnable {
 
   @Override
   public void run() {
-    try (RunningGroup running = group.connect()) {
+    try (AdminClient running = group.connect()) {
       running.replace(old, id, address);
     }
   }

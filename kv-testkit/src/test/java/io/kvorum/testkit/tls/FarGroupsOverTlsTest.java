@@ -13,8 +13,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.TlsOptions;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.tool.RunningGroup;
-import io.kvorum.raft.internal.tool.RunningRoutes;
+import io.kvorum.raft.internal.tool.AdminClient;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -81,14 +80,14 @@ final class FarGroupsOverTlsTest {
     return authority.files(folder.resolve("tls-" + host), authority.certify(host)).options();
   }
 
-  private RunningRoutes.Shown routes(TestAuthority authority, String host, String address) {
-    try (RunningGroup nodes =
-        new RunningGroup(
+  private AdminClient.Ranges routes(TestAuthority authority, String host, String address) {
+    try (AdminClient nodes =
+        new AdminClient(
             List.of(address),
             PATIENCE,
             options(authority, host).transport().dialling(),
             Scheduler.SYSTEM)) {
-      return new RunningRoutes(nodes, PATIENCE, Scheduler.SYSTEM).ranges();
+      return nodes.ranges();
     }
   }
 }

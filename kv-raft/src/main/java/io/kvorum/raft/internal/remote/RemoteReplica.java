@@ -2,7 +2,6 @@
 package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.Commit;
-import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.UnavailableException;
@@ -13,11 +12,14 @@ import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.FileProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.rpc.Network;
+import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +29,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * The calls that are about one running replica, not about its group: its status, a copy of its
- * store, moving its large values. Each throws {@link UnavailableException} when the replica does
- * not answer.
+ * The calls that must stay with one running replica, such as those that read its checkpoint. Each
+ * throws {@link UnavailableException} when the replica does not answer.
  */
 public final class RemoteReplica {
 
@@ -55,14 +56,29 @@ public final class RemoteReplica {
     this.ticker = ticker;
   }
 
+  /**
+   * The first of these nodes that has a replica in the group of the links.
+   *
+   * @throws UnavailableException if there is none, with the reasons
+   */
+  public static RemoteReplica reach(
+      List<String> addresses, PeerLinks links, Network network, Ticker ticker) {
+    List<String> silent = new ArrayList<>();
+    for (String address : addresses) {
+      RemoteReplica replica = new RemoteReplica(address, links, ticker);
+      try {
+        Map<String, String> unused = replica.status();
+        return replica;
+      } catch (UnavailableException e) {
+        silent.add(e.getMessage() + TlsHint.of(network, e));
+      }
+    }
+    throw new UnavailableException(String.join("; ", silent), null);
+  }
+
   /** The replica's status facts, by name. */
   public Map<String, String> status() {
     return new LinkedHashMap<>(ask(CallProto.newBuilder().setReport(true)).getFactsMap());
-  }
-
-  /** The node's view of all nodes and groups, by name. */
-  public Map<String, String> clusterStatus() {
-    return new LinkedHashMap<>(ask(CallProto.newBuilder().setClusterStatus(true)).getFactsMap());
   }
 
   /**
@@ -95,31 +111,6 @@ public final class RemoteReplica {
   public CheckpointExport.Source checkpoint() {
     ResultProto copy = ask(CallProto.newBuilder().setCheckpoint(true));
     return new RemoteCopy(this, copy.getHandle(), copy.getContent().toByteArray());
-  }
-
-  /**
-   * The progress of {@link #moveLargeValues}.
-   *
-   * @param values how many values were moved
-   * @param bytes of these values
-   * @param ended false: the move goes on
-   */
-  public record Moved(long values, long bytes, boolean ended) {}
-
-  /**
-   * Has the replica move the bytes of large values out of the store into files beside it, where
-   * they are since version 0.2; or asks for the progress. Returns at once.
-   *
-   * @throws KvException if the move has ended early, saying why
-   */
-  public Moved moveLargeValues() {
-    ResultProto told = ask(CallProto.newBuilder().setRelocate(true));
-    Moved moved =
-        new Moved(told.getMoved().getFirst(), told.getMoved().getSecond(), !told.getMore());
-    if (told.hasText()) {
-      throw new KvException(moved.values() + " large values were moved, then: " + told.getText());
-    }
-    return moved;
   }
 
   static CallProto.Builder part(long handle, String path, long offset) {

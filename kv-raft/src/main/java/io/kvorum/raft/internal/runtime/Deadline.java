@@ -57,6 +57,11 @@ public record Deadline(long nanoTime, long timeoutNanos, Ticker ticker) {
     return remainingNanos() == 0;
   }
 
+  /** A later deadline, which may lie beyond the longest timeout. */
+  public Deadline plus(Duration grace) {
+    return new Deadline(nanoTime + grace.toNanos(), timeoutNanos, ticker);
+  }
+
   /** This deadline, or the moment that many milliseconds from now if that comes first. */
   public Deadline atMost(long millis) {
     long other = ticker.nanos() + TimeUnit.MILLISECONDS.toNanos(millis);

@@ -290,17 +290,7 @@ public final class RemoteCluster implements AutoCloseable {
     }
     PeerLinks ofGroup =
         group == null ? links : links.inGroup(NodeSettings.groupId(cluster, group), Map::of);
-    List<String> silent = new ArrayList<>();
-    for (String address : settings.seeds()) {
-      RemoteReplica replica = new RemoteReplica(address, ofGroup, scheduler);
-      try {
-        Map<String, String> unused = replica.status();
-        return replica;
-      } catch (UnavailableException e) {
-        silent.add(e.getMessage());
-      }
-    }
-    throw new UnavailableException(String.join("; ", silent), null);
+    return RemoteReplica.reach(settings.seeds(), ofGroup, settings.network(), scheduler);
   }
 
   /**
