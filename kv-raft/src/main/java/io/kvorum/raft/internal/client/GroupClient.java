@@ -105,9 +105,6 @@ public interface GroupClient {
   /** The group's members by name, with their status; may wait for another node. */
   SortedMap<String, GroupMember> members();
 
-  /** Transfers leadership to a member, and waits for the transfer. */
-  void lead(String member, Deadline deadline);
-
   /** Whether a replica of this node leads the group, and is ready to. */
   boolean isLedHere();
 

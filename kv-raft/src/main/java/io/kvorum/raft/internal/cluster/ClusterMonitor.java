@@ -12,11 +12,11 @@ import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.rpc.Peers;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.shard.Sharding;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -204,32 +203,32 @@ public final class ClusterMonitor implements FurtherGroups {
     if (own.getId().isEmpty()) {
       describeStarted(own);
     }
-    Map<String, PeerAnswer> answers = new ConcurrentSkipListMap<>();
+    Map<String, Response<PeerAnswer.Condition>> answers = new ConcurrentSkipListMap<>();
     return CompletableFuture.allOf(
             members.keySet().stream()
                 .filter(node -> !node.equals(host.id()))
                 .map(
                     node ->
-                        host.scheduler()
-                            .orTimeout(
-                                ask(node, members.getOrDefault(node, node)),
-                                millis,
-                                TimeUnit.MILLISECONDS)
+                        ask(node, members.getOrDefault(node, node), millis)
                             .thenAccept(answer -> answers.put(node, answer)))
                 .toArray(CompletableFuture<?>[]::new))
-        .handle((nothing, silence) -> new ClusterView(own.build(), members, catalog, answers));
+        .thenApply(nothing -> new ClusterView(own.build(), members, catalog, answers));
   }
 
   /* The view learns the id of a node that has taken the address, and whether that node is new. */
-  private CompletableFuture<PeerAnswer> ask(String node, String address) {
+  private CompletableFuture<Response<PeerAnswer.Condition>> ask(
+      String node, String address, long millis) {
     Peers peers = first.seat().links();
     return peers
-        .ask(node, new PeerRequest.AskCondition())
-        .exceptionallyCompose(
-            error ->
-                CompletionCause.of(error) instanceof NeverSentException.OtherNode
-                    ? peers.ask(address, new PeerRequest.AskCondition())
-                    : CompletableFuture.failedFuture(error));
+        .call(node, new PeerRequest.AskCondition(), host.scheduler(), millis)
+        .thenCompose(
+            response ->
+                response
+                        .failure()
+                        .filter(NeverSentException.OtherNode.class::isInstance)
+                        .isPresent()
+                    ? peers.call(address, new PeerRequest.AskCondition(), host.scheduler(), millis)
+                    : CompletableFuture.completedFuture(response));
   }
 
   /* A new directory replays the members of long ago; its settings know later ones. */

@@ -10,7 +10,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -73,20 +73,19 @@ public final class ClusterView {
       NodeStatusProto own,
       SortedMap<String, String> members,
       PlacementCatalog catalog,
-      Map<String, PeerAnswer> answers) {
+      Map<String, Response<PeerAnswer.Condition>> answers) {
     this.own = own;
     this.members = members;
     this.catalog = catalog;
     statuses.put(own.getId(), own);
     boolean isAnyNew = own.getIsNew();
-    for (Map.Entry<String, PeerAnswer> answer : answers.entrySet()) {
+    for (Map.Entry<String, Response<PeerAnswer.Condition>> answer : answers.entrySet()) {
       String node = answer.getKey();
-      if (answer.getValue() instanceof PeerAnswer.Refused refused
-          && refused.refusal() == Refusal.INVALID) {
+      NodeStatusProto status =
+          answer.getValue().answer().map(PeerAnswer.Condition::status).orElse(null);
+      if (answer.getValue().isInvalid()) {
         old.add(node);
-      } else if (answer.getValue() instanceof PeerAnswer.Condition condition
-          && isValid(condition.status())) {
-        NodeStatusProto status = condition.status();
+      } else if (status != null && isValid(status)) {
         isAnyNew |= status.getIsNew();
         if (status.getId().isEmpty() || status.getId().equals(node)) {
           statuses.put(node, status);

@@ -23,7 +23,6 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.replica.Membership;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.rpc.Peers;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
@@ -565,7 +564,7 @@ public final class Reconciler {
 
   /* Completes when one of these members, the leader, has carried the request out. */
   private CompletableFuture<Void> ask(
-      String group, Collection<String> members, PeerRequest request) {
+      String group, Collection<String> members, PeerRequest.Expects<PeerAnswer.Done> request) {
     UUID id = group.equals(Layout.FIRST) ? null : host.settings().groupId(group);
     Peers links = first.seat().links().inGroup(id, first.membership()::all);
     Map<String, String> refusals = new ConcurrentSkipListMap<>();
@@ -575,24 +574,21 @@ public final class Reconciler {
             .map(
                 member ->
                     links
-                        .ask(member, request)
-                        .whenComplete(
-                            (answer, error) -> {
-                              if (answer instanceof PeerAnswer.Refused refused) {
-                                refusals.put(member, refused.why());
-                              } else if (error != null) {
-                                refusals.put(member, CompletionCause.reason(error));
-                              } else {
+                        .call(member, request)
+                        .thenAccept(
+                            response -> {
+                              if (response.isAnswered()) {
                                 end.complete(null);
+                              } else {
+                                refusals.put(member, response.why());
                               }
                             }))
             .toArray(CompletableFuture<?>[]::new);
     CompletableFuture<Boolean> unused =
         CompletableFuture.allOf(asked)
-            .handle(
-                (nothing, silence) ->
-                    end.completeExceptionally(
-                        new UnavailableException(refusals.toString(), silence)));
+            .thenApply(
+                nothing ->
+                    end.completeExceptionally(new UnavailableException(refusals.toString(), null)));
     return end;
   }
 

@@ -455,16 +455,6 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         .orElseGet(TreeMap::new);
   }
 
-  @Override
-  public void lead(String member, Deadline deadline) {
-    Response<?> response =
-        told(new PeerRequest.Transfer(member, deadline.remainingMillis()), deadline);
-    if (!response.isAnswered()) {
-      throw new UnavailableException(
-          "leadership did not move to " + member + ": " + response.why(), null);
-    }
-  }
-
   /* The leader's answer to a request. */
   private <A extends PeerAnswer> Response<A> told(
       PeerRequest.Expects<A> request, Deadline deadline) {

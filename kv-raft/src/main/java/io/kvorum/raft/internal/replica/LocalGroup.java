@@ -132,13 +132,6 @@ public record LocalGroup(Replica replica) implements GroupClient {
   }
 
   @Override
-  public void lead(String member, Deadline deadline) {
-    replica
-        .leadership()
-        .transfer(member, Duration.ofMillis(Math.max(1, deadline.remainingMillis())));
-  }
-
-  @Override
   public boolean isLedHere() {
     return replica.server().isReadyLeader();
   }

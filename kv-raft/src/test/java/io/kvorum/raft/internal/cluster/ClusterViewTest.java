@@ -92,7 +92,7 @@ final class ClusterViewTest {
 
   private static ClusterView ofFacts(Map<String, PeerAnswer> answers) {
     NodeStatusProto own = NodeStatusProto.newBuilder().setCluster("c").setId("n9").build();
-    return new ClusterView(own, new TreeMap<>(), PlacementCatalog.NONE, answers);
+    return new ClusterView(own, new TreeMap<>(), PlacementCatalog.NONE, Nodes.responses(answers));
   }
 
   private static PeerAnswer hosts(String group, String voters) {

@@ -7,6 +7,8 @@ import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReplicaStatusProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -15,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -86,7 +89,19 @@ public final class Nodes {
         node("n1").build(),
         addresses(statuses.keySet()),
         new PlacementCatalog(1, catalog.build()),
-        answers);
+        responses(answers));
+  }
+
+  static Map<String, Response<PeerAnswer.Condition>> responses(Map<String, PeerAnswer> answers) {
+    Map<String, Response<PeerAnswer.Condition>> responses = new TreeMap<>();
+    answers.forEach(
+        (id, answer) ->
+            responses.put(
+                id,
+                Response.to(
+                        new PeerRequest.AskCondition(), CompletableFuture.completedFuture(answer))
+                    .join()));
+    return responses;
   }
 
   public static SortedMap<String, String> addresses(Collection<String> ids) {
