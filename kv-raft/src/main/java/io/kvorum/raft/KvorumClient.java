@@ -98,7 +98,8 @@ public final class KvorumClient implements AutoCloseable {
 
   /**
    * Whether the leader of the first group answers. If not, the reason says what is wrong with each
-   * seed and member. The answer comes from memory; the client asks once a second.
+   * seed and member. The answer comes from memory; the client asks once a second while it makes
+   * calls, and else every five seconds.
    */
   public HealthAnswer ready() {
     return remote.ready();

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.ReplicatedKv;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.Request;
 import java.io.IOException;
@@ -82,9 +83,11 @@ class EarlyClientTest {
     await().atMost(PATIENCE).until(() -> node.featureLevel() >= Request.HISTORY_LEVEL);
     node.kv().put(KEY, bytes("of another history"));
     ReplicatedKv kv = client.kv().withTimeout(Duration.ofMillis(500));
-    assertThatThrownBy(() -> kv.get(KEY)).isInstanceOf(UnavailableException.class);
+    assertThatThrownBy(() -> kv.get(KEY))
+        .isInstanceOfAny(UnavailableException.class, StoreFailedException.class); // before it knows
     awaitReason("another history");
-    assertThatThrownBy(() -> kv.delete(KEY)).isInstanceOf(UnavailableException.class);
+    awaitReason("start a new client");
+    assertThatThrownBy(() -> kv.delete(KEY)).isInstanceOf(StoreFailedException.class);
     assertThat(node.kv().get(KEY)).isNotNull();
   }
 

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Codec;
 import io.kvorum.api.Commit;
+import io.kvorum.api.CommitEvent;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvMap;
@@ -15,8 +16,11 @@ import io.kvorum.api.KvMirror;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.MvccCursor;
 import io.kvorum.api.OverloadedException;
+import io.kvorum.api.ReadOptions;
+import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
+import io.kvorum.api.StoreFailedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
@@ -38,7 +42,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -133,7 +140,7 @@ class ClientTest {
       assertThat(early.join().timestamp()).isPositive();
       await().atMost(PATIENCE).until(() -> client.ready().reason().equals("the leader n1 answers"));
       awaitReason(stranger, "it is of cluster kvorum, not of other");
-      refusesAllCalls(stranger, "not of other");
+      refusesAllCalls(stranger, UnavailableException.class, "not of other");
       assertThat(node.kv().get(KEY)).isEqualTo(KEY);
 
       node.close();
@@ -141,18 +148,23 @@ class ClientTest {
       anew.awaitLeader(PATIENCE);
       await()
           .atMost(PATIENCE)
-          .untilAsserted(() -> assertThat(client.ready().reason()).contains("another history"));
-      refusesAllCalls(client, "");
+          .untilAsserted(() -> assertThat(client.ready().reason()).contains("start a new client"));
+      assertThat(client.ready().reason()).contains("another history").doesNotContain("directories");
+      refusesAllCalls(client, StoreFailedException.class, "start a new client");
+      try (Lease lease = Lease.open(client.kv(), Duration.ofMinutes(5))) {
+        assertThatThrownBy(() -> lease.lock("job", Duration.ofHours(1)))
+            .isInstanceOf(StoreFailedException.class);
+      }
       assertThat(anew.kv().get(KEY)).isNull();
     }
   }
 
-  private static void refusesAllCalls(KvorumClient client, String why) {
+  private static void refusesAllCalls(KvorumClient client, Class<?> refusal, String why) {
     ReplicatedKv kv = client.kv().withTimeout(Duration.ofMillis(300));
     assertThatThrownBy(() -> kv.put(KEY, new byte[1]))
-        .isInstanceOf(UnavailableException.class)
+        .isInstanceOf(refusal)
         .hasMessageContaining(why);
-    assertThatThrownBy(() -> kv.get(KEY)).isInstanceOf(UnavailableException.class);
+    assertThatThrownBy(() -> kv.get(KEY)).isInstanceOf(refusal);
   }
 
   @Test
@@ -263,6 +275,74 @@ class ClientTest {
         showsAllOld(cursor);
       }
     }
+  }
+
+  @Test
+  void idleWatchesOutliveTheRetentionAndFollowTheirKeys() throws InterruptedException {
+    String address = addresses(1).get(0);
+    KvNode node = found(replica("n1", address).retention(Duration.ofSeconds(4)));
+    for (String group : List.of("a", "b")) {
+      var unused = node.groups().add(group, "n1=" + address).awaitLeader(PATIENCE);
+    }
+    node.groups().route(Routes.all("a"));
+    byte[] beside = "z".getBytes(UTF_8);
+    try (KvorumClient client = client(address)) {
+      List<ReplicatedKv> stores = List.of(client.kv(), client.sharded());
+      List<BlockingQueue<Object>> signals = new ArrayList<>();
+      for (ReplicatedKv kv : stores) {
+        signals.add(signals(kv.watch(KeyRange.only(KEY), kv.put(beside, KEY).timestamp())));
+      }
+      seePuts(stores, signals);
+      for (ReplicatedKv kv : stores) {
+        long passed = kv.put(beside, KEY).timestamp();
+        await()
+            .atMost(PATIENCE)
+            .untilAsserted(
+                () -> {
+                  kv.put(beside, KEY);
+                  assertThatThrownBy(() -> kv.get(beside, ReadOptions.at(passed)))
+                      .isInstanceOf(ReadTimestampCompactedException.class);
+                });
+      }
+      node.groups().move(KeyRange.only(KEY), "b", PATIENCE);
+      seePuts(stores, signals);
+    }
+  }
+
+  private static void seePuts(List<ReplicatedKv> stores, List<BlockingQueue<Object>> signals)
+      throws InterruptedException {
+    for (int i = 0; i < stores.size(); i++) {
+      long put = stores.get(i).put(KEY, KEY).timestamp();
+      assertThat(signals.get(i).poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+          .as("store " + i)
+          .isEqualTo(put);
+    }
+  }
+
+  /* The timestamps of the events, and the error. */
+  private static BlockingQueue<Object> signals(Flow.Publisher<CommitEvent> watch) {
+    BlockingQueue<Object> signals = new LinkedBlockingQueue<>();
+    watch.subscribe(
+        new Flow.Subscriber<>() {
+          @Override
+          public void onSubscribe(Flow.Subscription subscription) {
+            subscription.request(Long.MAX_VALUE);
+          }
+
+          @Override
+          public void onNext(CommitEvent event) {
+            signals.add(event.commitTs());
+          }
+
+          @Override
+          public void onError(Throwable error) {
+            signals.add(error);
+          }
+
+          @Override
+          public void onComplete() {}
+        });
+    return signals;
   }
 
   @Test

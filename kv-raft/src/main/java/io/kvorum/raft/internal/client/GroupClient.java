@@ -11,6 +11,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.watch.ChangeWait;
 import io.kvorum.raft.internal.watch.CommitSource;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -43,6 +44,11 @@ public interface GroupClient {
 
   /** Completes once all commits up to a timestamp can be read. */
   CompletableFuture<Long> awaitTimestamp(long ts);
+
+  /** Waits for a commit in a range above a timestamp; any other commit may end the wait, too. */
+  default ChangeWait awaitChange(KeyRange range, long afterTs) {
+    return new ChangeWait(awaitTimestamp(afterTs + 1), () -> afterTs);
+  }
 
   /** Finds timestamps of this group alone. */
   TimestampSource timestamps();

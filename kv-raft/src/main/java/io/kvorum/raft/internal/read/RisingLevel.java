@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.read;
 
 import io.kvorum.api.KvException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * is at or above it; (2) after {@link #stop} no future stays open; (3) a future that its owner
  * completes is forgotten.
  */
-final class RisingLevel<V> {
+public final class RisingLevel<V> {
 
   private final ToLongFunction<V> mark;
 
@@ -31,17 +31,17 @@ final class RisingLevel<V> {
   private final TreeMap<Long, Set<CompletableFuture<V>>> waiting = new TreeMap<>();
   private @Nullable Supplier<KvException> stopped;
 
-  RisingLevel(V value, ToLongFunction<V> mark) {
+  public RisingLevel(V value, ToLongFunction<V> mark) {
     this.value = value;
     this.mark = mark;
   }
 
-  V value() {
+  public V value() {
     return value;
   }
 
   /** Completes on the thread that advances, which must not be held up. */
-  CompletableFuture<V> await(long least) {
+  public CompletableFuture<V> await(long least) {
     V now = value;
     if (mark.applyAsLong(now) >= least) {
       return CompletableFuture.completedFuture(now);
@@ -56,7 +56,7 @@ final class RisingLevel<V> {
         future.completeExceptionally(stopped.get());
         return future;
       }
-      waiting.computeIfAbsent(least, i -> new HashSet<>()).add(future);
+      waiting.computeIfAbsent(least, i -> new LinkedHashSet<>()).add(future);
     }
     // The returned stage has no other duty than to forget the future, so no caller needs the stage.
     CompletableFuture<V> unused = future.whenComplete((v, e) -> forget(least, future));
@@ -64,7 +64,7 @@ final class RisingLevel<V> {
   }
 
   /** A value that is not higher is ignored. */
-  void advance(V next) {
+  public void advance(V next) {
     List<CompletableFuture<V>> reached = new ArrayList<>();
     synchronized (this) {
       long level = mark.applyAsLong(next);
@@ -80,7 +80,7 @@ final class RisingLevel<V> {
   }
 
   /** Fails all present and future waiters, unless their mark is reached already. */
-  void stop(Supplier<KvException> reason) {
+  public void stop(Supplier<KvException> reason) {
     List<CompletableFuture<V>> left = new ArrayList<>();
     synchronized (this) {
       if (stopped != null) {
@@ -93,13 +93,19 @@ final class RisingLevel<V> {
     left.forEach(future -> future.completeExceptionally(reason.get()));
   }
 
+  /** Whether any caller waits. */
+  public synchronized boolean isAwaited() {
+    return !waiting.isEmpty();
+  }
+
   synchronized int count() {
     return waiting.values().stream().mapToInt(Set::size).sum();
   }
 
+  @SuppressWarnings("CollectionUndefinedEquality") // by identity
   private synchronized void forget(long least, CompletableFuture<V> future) {
     Set<CompletableFuture<V>> same = waiting.get(least);
-    if (same != null && same.removeIf(f -> f == future) && same.isEmpty()) {
+    if (same != null && same.remove(future) && same.isEmpty()) {
       waiting.remove(least);
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.remote;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
@@ -17,14 +18,17 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.LongFunction;
@@ -48,10 +52,11 @@ final class Failover {
   private final Peers links;
   private final Scheduler scheduler;
   private final Serving serving;
-  private final Supplier<Optional<String>> denial;
+  private final Supplier<Optional<KvException>> denial;
   private final ToldRoutes routes = new ToldRoutes();
   private final AtomicLong reached = new AtomicLong();
-  private final Set<Search> open = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger newLeaders = new AtomicInteger();
+  private final Set<Search> open = Collections.synchronizedSet(new LinkedHashSet<>());
 
   /**
    * Creates the failover of one group.
@@ -65,24 +70,33 @@ final class Failover {
       Peers links,
       Scheduler scheduler,
       Serving serving,
-      Supplier<Optional<String>> denial) {
+      Supplier<Optional<KvException>> denial) {
     this.denial = denial;
     this.leaderCache = leaderCache;
     this.links = links;
     this.scheduler = scheduler;
     this.serving = serving;
+    leaderCache.onNewLeader(
+        () -> {
+          newLeaders.incrementAndGet();
+          List.copyOf(open).forEach(Search::followLeader);
+        });
+  }
+
+  LeaderCache leaderCache() {
+    return leaderCache;
   }
 
   ToldRoutes routes() {
     return routes;
   }
 
-  /** Throws if this process takes no calls any more, or has no right to make them. */
+  /** Throws if this process takes no calls any more, or the nodes refuse them all. */
   void checkServing() {
     serving.checkQuietly();
-    Optional<String> why = denial.get();
+    Optional<KvException> why = denial.get();
     if (why.isPresent()) {
-      throw new UnavailableException(why.get(), null);
+      throw why.get();
     }
   }
 
@@ -139,7 +153,7 @@ final class Failover {
    * Ends the calls under way, once this process takes no more calls: their timers may never run.
    */
   void close() {
-    open.forEach(search -> search.end.completeExceptionally(serving.refusal()));
+    List.copyOf(open).forEach(search -> search.end.completeExceptionally(serving.refusal()));
   }
 
   /** Makes a call that only this member can answer, once. */
@@ -156,6 +170,8 @@ final class Failover {
     return Math.min(LONGEST_MILLIS, Math.max(left / 2, Math.min(left, SHORTEST_MILLIS)));
   }
 
+  private record Attempt(String member, CompletableFuture<PeerAnswer> answer) {}
+
   /** One call on its way from member to member. Its steps come one after the other. */
   private final class Search {
 
@@ -166,6 +182,8 @@ final class Failover {
     private String trouble = "no time was left";
     private @Nullable Throwable troubleCause;
     private int retries;
+    private int leadersSeen;
+    private volatile @Nullable Attempt attempt;
 
     Search(LongFunction<CallProto> call, Deadline deadline) {
       this.call = call;
@@ -178,6 +196,10 @@ final class Failover {
         if (deadline.hasPassed()) {
           giveUp();
           return;
+        }
+        if (leadersSeen != newLeaders.get()) {
+          leadersSeen = newLeaders.get();
+          asked.clear();
         }
         Optional<String> member = leaderCache.member(asked);
         if (member.isEmpty() && !asked.isEmpty()) {
@@ -203,6 +225,10 @@ final class Failover {
       // With an eighth less, the member can say what holds it up while the caller still waits.
       PeerRequest.Call request = new PeerRequest.Call(call.apply(Math.max(1, millis - millis / 8)));
       CompletableFuture<PeerAnswer> answer = links.ask(member, request);
+      attempt = new Attempt(member, answer);
+      if (leadersSeen != newLeaders.get()) {
+        followLeader();
+      }
       Future<?> timeout =
           scheduler.after(
               Math.min(TimeUnit.MILLISECONDS.toNanos(millis), deadline.remainingNanos()),
@@ -216,6 +242,14 @@ final class Failover {
                     }
                     answered(member, response);
                   }));
+    }
+
+    /** Gives up an attempt at a member that may stand still. Any thread. */
+    void followLeader() {
+      Attempt now = attempt;
+      if (now != null && !now.answer().isDone() && leaderCache.isSuperseded(now.member())) {
+        now.answer().completeExceptionally(new KvException("another member leads now"));
+      }
     }
 
     private void answered(String member, Response<PeerAnswer.Result> response) {

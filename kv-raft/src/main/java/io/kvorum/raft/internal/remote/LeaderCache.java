@@ -2,9 +2,13 @@
 package io.kvorum.raft.internal.remote;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.KvException;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Response;
+import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.ArrayList;
@@ -18,14 +22,22 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Knows which nodes have a group, and which of them leads. Thread-safe; never blocks. */
+/**
+ * Knows which nodes have a group, and which of them leads. Thread-safe; never blocks.
+ *
+ * <p>A leader that answers is asked alone: once a second while calls are made, else every five. A
+ * leader that owes answers and stays silent is asked at once, and soon all other nodes are too, so
+ * that its successor is known when the election ends.
+ */
 public final class LeaderCache {
 
   /** The error text for a node that has not answered in time. */
@@ -39,7 +51,11 @@ public final class LeaderCache {
 
   private static final long ANSWER_MILLIS = 2_000;
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long IN_USE_NANOS = TimeUnit.SECONDS.toNanos(3);
   private static final long LEADERLESS_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long CHECK_MILLIS = 100;
 
   /**
    * The last answers.
@@ -72,6 +88,12 @@ public final class LeaderCache {
   private final SortedMap<String, String> troubles = new ConcurrentSkipListMap<>();
   private final AtomicLong polledNanos;
   private final AtomicInteger next = new AtomicInteger();
+  private final AtomicInteger owed = new AtomicInteger(); // answers of leaders
+  private final AtomicBoolean checksSilence = new AtomicBoolean();
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private volatile long heardNanos; // of the leader's last answer, or when the first became due
+  private volatile long usedNanos;
+  private String lastLeader = ""; // guarded by this
   private volatile boolean isContactDoubted;
   private volatile Known known = new Known(new TreeMap<>(), Set.of(), null); // written under this
 
@@ -95,11 +117,67 @@ public final class LeaderCache {
     this.nodes = nodes;
     this.contact = contact;
     this.ticker = ticker;
-    this.polledNanos = new AtomicLong(ticker.nanos() - 2 * FRESH_NANOS);
+    this.polledNanos = new AtomicLong(ticker.nanos() - IDLE_NANOS);
+    this.usedNanos = ticker.nanos() - IN_USE_NANOS;
+  }
+
+  /** Adds a listener for the news that another member leads. It must not block. */
+  void onNewLeader(Runnable listener) {
+    listeners.add(listener);
+  }
+
+  /** Whether calls go to another member by now; sends no request. */
+  boolean isSuperseded(String member) {
+    String leader = known.leader();
+    return leader != null && !leader.equals(member) && !isContact(member);
+  }
+
+  /** Whether a call has asked for the leader lately. */
+  boolean isInUse() {
+    return ticker.nanos() - usedNanos < IN_USE_NANOS;
+  }
+
+  /** Notes an answer that a member owes, and should give soon. Returns the same future. */
+  CompletableFuture<PeerAnswer> expect(String member, CompletableFuture<PeerAnswer> answer) {
+    if (member.equals(known.leader())) {
+      if (owed.getAndIncrement() == 0) {
+        heardNanos = ticker.nanos();
+      }
+      CompletableFuture<PeerAnswer> unused =
+          answer.whenComplete(
+              (given, error) -> {
+                if (error == null && member.equals(known.leader())) {
+                  heardNanos = ticker.nanos();
+                }
+                owed.decrementAndGet();
+              });
+      checkSilenceLater();
+    }
+    return answer;
+  }
+
+  private void checkSilenceLater() {
+    if (owed.get() > 0 && !checksSilence.get() && !checksSilence.getAndSet(true)) {
+      CompletableFuture<Void> unused =
+          ticker
+              .completeOnTimeout(
+                  new CompletableFuture<Boolean>(), true, CHECK_MILLIS, TimeUnit.MILLISECONDS)
+              .thenRun(this::checkSilence);
+    }
+  }
+
+  private void checkSilence() {
+    checksSilence.set(false);
+    checkSilenceLater();
+    long silence = owed.get() == 0 ? 0 : ticker.nanos() - heardNanos;
+    if (silence >= LATE_NANOS) {
+      poll(silence >= 2 * LATE_NANOS);
+    }
   }
 
   /** The contact or the leader, if one is known. */
   Optional<String> leader() {
+    usedNanos = ticker.nanos();
     String leader = contact == null || isContactDoubted ? fresh().leader() : null;
     return Optional.ofNullable(leader == null ? contact : leader);
   }
@@ -114,17 +192,33 @@ public final class LeaderCache {
     return new TreeMap<>(troubles);
   }
 
-  /** The refusal of this process's certificate, if one node has given it and none can be used. */
-  Optional<String> denial() {
+  /**
+   * Why no call can succeed, if one node has refused this process's certificate or history, and no
+   * node can be used.
+   */
+  Optional<KvException> denial() {
     if (troubles.isEmpty()) {
       return Optional.empty();
     }
-    Optional<String> denial =
-        troubles.entrySet().stream()
-            .filter(trouble -> trouble.getValue().contains(NO_RIGHT))
-            .map(trouble -> trouble.getKey() + ": " + trouble.getValue())
-            .findFirst();
-    return denial.filter(why -> troubles.keySet().containsAll(nodes.get()));
+    return troubleWith(NO_RIGHT)
+        .<KvException>map(why -> new UnavailableException(why, null))
+        .or(
+            () ->
+                troubleWith(PeerLinks.OTHER_HISTORY)
+                    .map(
+                        why ->
+                            new StoreFailedException(
+                                "this client cannot use the cluster any more; start a new client. "
+                                    + why,
+                                null)));
+  }
+
+  private Optional<String> troubleWith(String words) {
+    return troubles.entrySet().stream()
+        .filter(trouble -> trouble.getValue().contains(words))
+        .map(trouble -> trouble.getKey() + ": " + trouble.getValue())
+        .findFirst()
+        .filter(why -> troubles.keySet().containsAll(nodes.get()));
   }
 
   boolean isContact(String member) {
@@ -143,11 +237,21 @@ public final class LeaderCache {
 
   /** Has the nodes asked again, unless that was done a moment ago. */
   void refresh() {
+    refresh(FRESH_NANOS);
+  }
+
+  /** As {@link #refresh}, for a process that makes no calls. */
+  void refreshIdle() {
+    refresh(IDLE_NANOS);
+  }
+
+  private void refresh(long ageNanos) {
     long now = ticker.nanos();
     long last = polledNanos.get();
-    if (now - last >= (known.leader() == null ? LEADERLESS_NANOS : FRESH_NANOS)
+    if (now - last >= LEADERLESS_NANOS
+        && (now - last >= ageNanos || answeringLeader().isEmpty())
         && polledNanos.compareAndSet(last, now)) {
-      poll();
+      poll(false);
     }
   }
 
@@ -223,10 +327,14 @@ public final class LeaderCache {
    * A leader that answers is asked alone: it knows the members, and says so when it leads no more.
    * A node has one question at a time, so a silent node holds up no other.
    */
-  private void poll() {
+  private void poll(boolean isLeaderLate) {
     Set<String> all = nodes.get();
     troubles.keySet().retainAll(all);
-    for (String node : answeringLeader().filter(all::contains).map(Set::of).orElse(all)) {
+    for (String node :
+        answeringLeader()
+            .filter(leader -> !isLeaderLate && all.contains(leader))
+            .map(Set::of)
+            .orElse(all)) {
       CompletableFuture<Optional<Told>> unused = ask(node);
     }
   }
@@ -240,7 +348,9 @@ public final class LeaderCache {
     }
     PeerRequest.AskMembers request = new PeerRequest.AskMembers();
     CompletableFuture<PeerAnswer> asked =
-        CompletableFuture.completedFuture(node).thenCompose(peer -> peers.ask(peer, request));
+        expect(
+            node,
+            CompletableFuture.completedFuture(node).thenCompose(peer -> peers.ask(peer, request)));
     CompletableFuture<Boolean> unused =
         Response.to(request, ticker.orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS))
             .thenApply(
@@ -257,7 +367,9 @@ public final class LeaderCache {
     if (view != null && (group == null || view.group().equals(group))) {
       Told told = new Told(node, view);
       troubles.remove(node);
-      learn(view, told.isOfLeader());
+      if (learn(view, told.isOfLeader())) {
+        listeners.forEach(Runnable::run);
+      }
       return Optional.of(told);
     } else if (response.failure().orElse(null) instanceof TimeoutException) {
       troubles.put(node, NO_ANSWER); // a leader may be that busy
@@ -273,8 +385,8 @@ public final class LeaderCache {
   }
 
   /* The leader's answer counts. Another member may be behind: its answer only shows where to look
-   * for a leader. */
-  private synchronized void learn(PeerAnswer.Members told, boolean leads) {
+   * for a leader. True if the leader is new. */
+  private synchronized boolean learn(PeerAnswer.Members told, boolean leads) {
     SortedMap<String, String> members = new TreeMap<>();
     told.members().forEach((id, member) -> members.put(id, member.address()));
     if (leads) {
@@ -284,5 +396,8 @@ public final class LeaderCache {
       all.putAll(members);
       known = new Known(all, known.voters(), null);
     }
+    boolean isNew = leads && !told.self().equals(lastLeader);
+    lastLeader = isNew ? told.self() : lastLeader;
+    return isNew;
   }
 }

@@ -30,7 +30,6 @@ import io.kvorum.raft.internal.protocol.NodeProto.ReadProto.Scope;
 import io.kvorum.raft.internal.protocol.NotLeaderHereException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.protocol.Status;
 import io.kvorum.raft.internal.raft.Absence;
@@ -39,7 +38,6 @@ import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -48,6 +46,7 @@ import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.submit.ReserveGate;
 import io.kvorum.raft.internal.submit.Submitter;
+import io.kvorum.raft.internal.watch.ChangeWait;
 import io.kvorum.raft.internal.watch.CommitSource;
 import io.kvorum.raft.internal.watch.WatchedGroups;
 import java.time.Duration;
@@ -64,7 +63,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +74,6 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   private static final Duration READ = Duration.ofSeconds(5);
   private static final Duration SESSIONS_END = Duration.ofMillis(500);
-  private static final Backoff BACKOFF = Backoff.ofMillis(20, 200);
 
   private final UUID group;
   private final ClientContext context;
@@ -81,9 +81,10 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   private final PeerLinks links;
   private final LeaderCache leaderCache;
   private final @Nullable KnownCluster cluster;
-  private final Supplier<Optional<String>> denial;
+  private final Supplier<Optional<KvException>> denial;
   private final Serving serving;
   private final Failover members;
+  private final RemoteFeed feed;
   private final RemoteStore store;
   private final Submitter submitter;
   private final GroupLevel level;
@@ -119,7 +120,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
       @Nullable UUID address,
       WriteLimits limits,
       @Nullable KnownCluster cluster,
-      Supplier<Optional<String>> denial) {
+      Supplier<Optional<KvException>> denial) {
     this.cluster = cluster;
     this.denial = denial;
     this.group = group;
@@ -130,6 +131,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         new LeaderCache(group, this::askMembers, this::nodes, context.contact(), scheduler);
     this.serving = new Serving(context.id(), context.blobs().activity());
     this.members = new Failover(leaderCache, this::askMember, scheduler, serving, denial);
+    this.feed = new RemoteFeed(members);
     this.store = new RemoteStore(members, READ);
     this.submitter =
         new Submitter(
@@ -170,11 +172,20 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
         CompletableFuture.completedFuture(FeatureLevel.NEWEST).thenApply(level::has);
   }
 
+  /* A long poll is late on purpose. */
+  private CompletableFuture<PeerAnswer> askMember(String member, PeerRequest request) {
+    CompletableFuture<PeerAnswer> answer = askChecked(member, request);
+    boolean isLongPoll =
+        request instanceof PeerRequest.Call call
+            && call.call().getTime().getConsistency() == ReadProto.Consistency.APPLIED_OR_TIMEOUT;
+    return isLongPoll ? answer : leaderCache.expect(member, answer);
+  }
+
   /*
    * A node refuses a request of another history. While the client knows no history to name, it
    * checks the node behind each new connection instead.
    */
-  private CompletableFuture<PeerAnswer> askMember(String member, PeerRequest request) {
+  private CompletableFuture<PeerAnswer> askChecked(String member, PeerRequest request) {
     if (cluster == null
         || cluster.history() != null
         || links
@@ -223,8 +234,18 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /** The address of each member, by name, as far as it is known; also triggers a refresh. */
   public Map<String, String> knownMembers() {
-    leaderCache.refresh();
+    leaderCache.refreshIdle();
     return leaderCache.addresses();
+  }
+
+  /** Whether a call has gone to this group lately. */
+  public boolean isInUse() {
+    return leaderCache.isInUse();
+  }
+
+  /** Asks for the leader and the members in the background, unless that was done a moment ago. */
+  public void refresh() {
+    leaderCache.refresh();
   }
 
   /** The members' reports on the routes, if this is the first group. */
@@ -242,8 +263,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     return new Absence(leaderCache.troubles(), false);
   }
 
-  /** Why the access rule allows this process nothing; empty unless the nodes have said so. */
-  public Optional<String> denial() {
+  /** Why the nodes refuse every call of this process; empty unless the nodes have said so. */
+  public Optional<KvException> denial() {
     return leaderCache.denial();
   }
 
@@ -300,7 +321,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     }
 
     @Override
-    public Optional<String> denial() {
+    public Optional<KvException> denial() {
       return denial.get();
     }
 
@@ -352,36 +373,12 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   @Override
   public CompletableFuture<Long> awaitTimestamp(long ts) {
-    CompletableFuture<Long> end = new CompletableFuture<>();
-    await(ts, end, 0);
-    return end;
+    return feed.awaitTimestamp(ts);
   }
 
-  /* A long poll. */
-  private void await(long ts, CompletableFuture<Long> end, int retries) {
-    if (end.isDone()) {
-      return;
-    } else if (serving.isClosing()) {
-      end.completeExceptionally(serving.refusal());
-      return;
-    }
-    ReadProto.Builder read =
-        Protos.applied(ts).setConsistency(ReadProto.Consistency.APPLIED_OR_TIMEOUT);
-    CompletableFuture<Long> unused =
-        CompletableFuture.completedFuture(scheduler.deadline(READ))
-            .thenCompose(deadline -> members.read(CallProto.Builder::setTime, read, deadline))
-            .thenApply(told -> members.reached(told.result().getTimestamp()))
-            .whenComplete(
-                (last, error) -> {
-                  if (last != null && last >= ts) {
-                    end.complete(last);
-                  } else if (scheduler.after(
-                          error == null ? 0 : scheduler.backoffNanos(BACKOFF, retries),
-                          () -> await(ts, end, error == null ? 0 : retries + 1))
-                      == null) {
-                    end.completeExceptionally(serving.refusal());
-                  }
-                });
+  @Override
+  public ChangeWait awaitChange(KeyRange range, long afterTs) {
+    return feed.awaitChange(range, afterTs);
   }
 
   /* Members of release 0.2 send no events. */
@@ -396,15 +393,44 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   @Override
   public Flow.Publisher<CommitEvent> watch(
       KeyRange range, long afterTs, @Nullable Duration progressEvery) {
-    return context.subscriptions().publisher(Alone::new, range, afterTs, progressEvery);
+    return context.subscriptions().publisher(() -> new Alone(range), range, afterTs, progressEvery);
   }
 
   /** This group as the only group that a watch reads. */
   private final class Alone implements WatchedGroups {
 
+    private final KeyRange range;
+    private LongSupplier quietTo = () -> 0;
+    private boolean hasBegun;
+
+    Alone(KeyRange range) {
+      this.range = range;
+    }
+
+    @Override
+    public CompletableFuture<Long> whenMore(
+        long position, Map<String, Long> read, long untilProgress) {
+      if (untilProgress == 0) { // any commit is progress
+        return whenReached(position + 1);
+      }
+      ChangeWait wait = awaitChange(range, position);
+      quietTo = wait.quietTo();
+      return untilProgress == Long.MAX_VALUE
+          ? wait.woken()
+          : scheduler.completeOnTimeout(
+              wait.woken(), position, untilProgress, TimeUnit.NANOSECONDS);
+    }
+
     @Override
     public List<Share> after(long ts) {
-      return List.of(new Share("", commits(), ts, RemoteGroup.this::lastCommitTs, read -> read));
+      boolean beginsIdle = !hasBegun && feed.isOpen(); // the member wakes it if it has a backlog
+      hasBegun = true;
+      if (beginsIdle) {
+        return List.of();
+      }
+      long afterTs = Math.max(ts, quietTo.getAsLong());
+      return List.of(
+          new Share("", commits(), afterTs, RemoteGroup.this::lastCommitTs, read -> read));
     }
 
     @Override
@@ -527,6 +553,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   public void close() {
     if (serving.close()) {
       submitter.stop(serving::refusal);
+      feed.close(serving::refusal);
       members.close();
       links.close();
     }

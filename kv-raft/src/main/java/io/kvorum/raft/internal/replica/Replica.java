@@ -52,6 +52,7 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.service.Dispatcher;
+import io.kvorum.raft.internal.service.FeedCalls;
 import io.kvorum.raft.internal.service.ReadCalls;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.submit.ReserveGate;
@@ -321,7 +322,13 @@ public final class Replica {
     this.dispatcher = new Dispatcher(identities, seat.port().first().identities(), owner::mark);
     this.readCalls =
         new ReadCalls(
-            state.store(), state.applied(), this::timestamps, host.answerers(), scheduler);
+            state.store(),
+            state.applied(),
+            this::timestamps,
+            new FeedCalls(
+                watches::feed, state.applied(), settings.retention(), host.answerers(), scheduler),
+            host.answerers(),
+            scheduler);
     readCalls.register(dispatcher);
     new PeerHandlers(this, submitter, reads, handshake, identities, host.blobs(), parts)
         .register(dispatcher);

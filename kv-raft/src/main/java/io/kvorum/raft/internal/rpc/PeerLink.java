@@ -46,9 +46,8 @@ final class PeerLink {
   /* A failure this old says nothing: no caller may have asked since, and the peer may be back. */
   private static final long OLD_NEWS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final String OTHER_HISTORY =
-      "it has another history, because it was founded or restored apart; stop the side that is not"
-          + " wanted, move its data directories away, and let it join";
+  private static final String WAY_BACK =
+      "; stop the side that is not wanted, move its data directories away, and let it join";
 
   private final String peer;
   private final String address;
@@ -244,10 +243,11 @@ final class PeerLink {
     } catch (IOException e) {
       throw new CompletionException(e);
     }
+
     String stranger =
         answer instanceof PeerAnswer.OtherNode other
             ? "node " + other.id() + " answers at its address " + address
-            : answer instanceof PeerAnswer.OtherHistory ? OTHER_HISTORY : null;
+            : answer instanceof PeerAnswer.OtherHistory ? otherHistory() : null;
     noteTrouble(stranger);
     if (stranger != null) {
       String why = peer + " could not be reached: " + stranger;
@@ -257,6 +257,11 @@ final class PeerLink {
               : new NeverSentException(why, null));
     }
     return answer;
+  }
+
+  /* Only a replica probes for the term, and has a data directory. */
+  private String otherHistory() {
+    return PeerLinks.OTHER_HISTORY + (probe instanceof PeerRequest.TermProbe ? WAY_BACK : "");
   }
 
   private void noteTrouble(@Nullable String why) {

@@ -17,6 +17,10 @@
  *       call of this stream, so that they wait behind no writes.
  * </ul>
  *
+ * <p>Each stream is a {@link io.kvorum.raft.internal.rpc.Connection} of the answering side. A
+ * stream takes no further requests while its answers pile up. The port pings a silent peer, and
+ * ends its streams after a minute without an answer.
+ *
  * <pre>
  * message    = number(8) request | number(8) answer    the answer to the request with its number
  * </pre>

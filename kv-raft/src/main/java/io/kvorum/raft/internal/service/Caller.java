@@ -92,12 +92,7 @@ public final class Caller implements Connection, Owner {
         .whenComplete((answer, error) -> free(bytes));
   }
 
-  /**
-   * Counts memory that is kept for this caller, until {@link #free}.
-   *
-   * @throws OverloadedException if the caller's budget is used up
-   */
-  void reserve(long bytes) {
+  private void reserve(long bytes) {
     if (reserved.getAndAdd(bytes) >= REQUEST_BYTES) {
       free(bytes);
       throw new OverloadedException(
@@ -106,6 +101,15 @@ public final class Caller implements Connection, Owner {
               + " MiB on the member, which is the limit; wait for some of them",
           RETRY_AFTER);
     }
+  }
+
+  /** Counts memory that is kept until {@link #free}, unless half of the budget is in use. */
+  boolean tryKeep(long bytes) {
+    if (reserved.addAndGet(bytes) <= REQUEST_BYTES / 2) {
+      return true;
+    }
+    free(bytes);
+    return false;
   }
 
   void free(long bytes) {

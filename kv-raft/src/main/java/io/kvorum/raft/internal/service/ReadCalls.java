@@ -54,6 +54,7 @@ public final class ReadCalls implements AutoCloseable {
   private final Function<Scope, TimestampSource> timestamps;
   private final Executor threads;
   private final OpenForCallers cursors;
+  private final FeedCalls feeds;
   private final Scheduler scheduler;
 
   /**
@@ -67,8 +68,10 @@ public final class ReadCalls implements AutoCloseable {
       StoreReader store,
       AppliedWaiters applied,
       Function<Scope, TimestampSource> timestamps,
+      FeedCalls feeds,
       Executor threads,
       Scheduler scheduler) {
+    this.feeds = feeds;
     this.store = store;
     this.applied = applied;
     this.scheduler = scheduler;
@@ -96,11 +99,13 @@ public final class ReadCalls implements AutoCloseable {
     dispatcher.onCall(
         KindCase.TIME,
         (call, caller) ->
-            read(
-                caller,
-                call.getTime(),
-                null,
-                (read, ts) -> at(applied.lastCommitTs()).setOldest(store.minRetainedTs())));
+            call.getTime().hasFeed()
+                ? feeds.answer(caller, call.getTime())
+                : read(
+                    caller,
+                    call.getTime(),
+                    null,
+                    (read, ts) -> at(applied.lastCommitTs()).setOldest(store.minRetainedTs())));
     dispatcher.onCall(
         KindCase.KEEP,
         (call, caller) -> use(caller, call.getKeep(), pages -> ResultProto.newBuilder()));
@@ -114,14 +119,16 @@ public final class ReadCalls implements AutoCloseable {
     return caller.read(threads, () -> cursors.use(caller, cursor, Pages.class, use).build());
   }
 
-  /** Closes a cursor, if the handle belongs to a cursor. May block. */
+  /** Closes a cursor or a feed, if the handle belongs to one. May block. */
   void close(Caller caller, long handle) {
     cursors.close(caller, handle);
+    feeds.close(caller, handle);
   }
 
   @Override
   public void close() {
     cursors.close();
+    feeds.close();
   }
 
   private static ResultProto.Builder at(long ts) {

@@ -4,14 +4,17 @@ package io.kvorum.raft.internal.shard;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.interpret.RecordedCommit;
+import io.kvorum.raft.internal.watch.ChangeWait;
 import io.kvorum.raft.internal.watch.WatchedGroups;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * The groups in which one watch reads. When a part of the watched range moves to another group,
@@ -25,6 +28,7 @@ final class WatchedShards implements WatchedGroups {
   private final Shards shards;
   private final KeyRange range;
   private final ResolvedTimestamp resolved;
+  private final Map<String, LongSupplier> quietTo = new HashMap<>(); // by group, of its last wait
   private List<Shard> watched = List.of();
   private List<Long> stamps = List.of();
   private long checkedVersion; // of the routes that the groups had at these stamps; 0: none
@@ -51,7 +55,7 @@ final class WatchedShards implements WatchedGroups {
                   new Share(
                       group,
                       shard.access().commits(),
-                      afterTs,
+                      skip(group, afterTs),
                       shard::lastCommitTs,
                       read -> resolved.quietTo(group, read)));
             });
@@ -70,6 +74,11 @@ final class WatchedShards implements WatchedGroups {
       Object unused = shards.catalog().newest(shards.scheduler().deadline(TIMEOUT));
     }
     return isKnown ? shares : List.of();
+  }
+
+  /* An idle watch stands still, and its position may be compacted by now. */
+  private long skip(String group, long afterTs) {
+    return Math.max(afterTs, quietTo.getOrDefault(group, () -> 0).getAsLong());
   }
 
   /* Whether the group itself says that it holds the part, and for as long as the table says. If
@@ -94,21 +103,25 @@ final class WatchedShards implements WatchedGroups {
   @Override
   public CompletableFuture<Long> whenMore(
       long position, Map<String, Long> read, long untilProgress) {
-    if (watched.size() <= 1 || movedAt > position) { // the former group is left behind
-      return whenReached(Math.max(position + 1, watched.size() <= 1 ? 0 : movedAt));
+    if (watched.isEmpty() || (watched.size() == 1 && untilProgress == 0)) {
+      return whenReached(position + 1);
+    } else if (watched.size() > 1 && movedAt > position) { // the former group is left behind
+      return whenReached(movedAt);
     } else if (untilProgress == 0
         && watched.stream().anyMatch(shard -> hasPassed(shard, position))) {
       return whenReached(position + 1);
     }
-    List<CompletableFuture<Long>> each =
-        watched.stream()
-            .map(
-                shard ->
-                    shard
-                        .access()
-                        .awaitTimestamp(
-                            Math.max(position, read.getOrDefault(shard.name(), 0L)) + 1))
-            .toList();
+    List<CompletableFuture<Long>> each = new ArrayList<>();
+    for (Shard shard : watched) {
+      long afterTs = skip(shard.name(), Math.max(position, read.getOrDefault(shard.name(), 0L)));
+      if (untilProgress == 0) { // any commit may be progress
+        each.add(shard.access().awaitTimestamp(afterTs + 1));
+      } else {
+        ChangeWait wait = shard.access().awaitChange(range, afterTs);
+        quietTo.put(shard.name(), wait.quietTo());
+        each.add(wait.woken());
+      }
+    }
     CompletableFuture<Long> any =
         CompletableFuture.anyOf(each.toArray(CompletableFuture<?>[]::new))
             .thenApply(first -> position);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.submit;
 
+import io.kvorum.api.KvException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
@@ -32,8 +33,8 @@ public interface LeaderRoute extends Peers {
   /** The voters that this replica could not reach. */
   Absence absence();
 
-  /** Why the access rule allows this process nothing; empty unless that is known. */
-  default Optional<String> denial() {
+  /** Why the nodes refuse every call of this process; empty unless that is known. */
+  default Optional<KvException> denial() {
     return Optional.empty();
   }
 

@@ -108,9 +108,9 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
       expire();
       return;
     }
-    Optional<String> denial = submitter.route().denial();
+    Optional<KvException> denial = submitter.route().denial();
     if (denial.isPresent()) {
-      refuse(new UnavailableException(denial.get(), null));
+      refuse(denial.get());
       return;
     }
     CommandPart command = command();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.tool;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.UnavailableException;
@@ -243,6 +244,9 @@ public final class RemoteCluster implements AutoCloseable {
     groups().forEach(RemoteGroup::look);
     CatalogRoutes followed = routes;
     RemoteGroup catalog = first;
+    if (catalog != null && groups().stream().anyMatch(RemoteGroup::isInUse)) {
+      catalog.refresh(); // its reports tell of new routes
+    }
     if (followed != null && catalog != null) { // a group that is gone could not send it there
       followed.follow(catalog.routes().version());
     }
@@ -259,18 +263,23 @@ public final class RemoteCluster implements AutoCloseable {
     return known.millis();
   }
 
-  /** Whether the leader of the first group has answered lately; sends no request. */
+  /** Whether the leader of the first group has answered lately; waits for no answer. */
   public HealthAnswer ready() {
     RemoteGroup group = first;
     if (closed || group == null) {
       return HealthAnswer.no("the client is " + (closed ? "closed" : "not connected"));
     }
+    group.refresh();
     String history = known.history() == null ? "; the cluster has no history yet" : "";
     return group
         .answeringLeader()
         .map(leader -> HealthAnswer.yes("the leader " + leader + " answers" + history))
         .orElseGet(
-            () -> HealthAnswer.no(denial().orElse(group.absence().orElse("no leader answers"))));
+            () ->
+                HealthAnswer.no(
+                    denial()
+                        .map(KvException::getMessage)
+                        .orElse(group.absence().orElse("no leader answers"))));
   }
 
   /** Where the times, conflicts and lost leases of this client's calls go. */
@@ -396,7 +405,7 @@ public final class RemoteCluster implements AutoCloseable {
         this::denial);
   }
 
-  private Optional<String> denial() {
+  private Optional<KvException> denial() {
     RemoteGroup group = first;
     return group == null ? Optional.empty() : group.denial();
   }

@@ -56,6 +56,11 @@ public final class Watches extends Subscriptions {
     };
   }
 
+  /** An empty feed for the idle watches of a client. */
+  public IdleWatches.Feed feed() {
+    return idle.feed();
+  }
+
   /** How many watches are open, and how far the slowest is behind. */
   public NodeStatistics.Watches now() {
     long newest = applied.lastCommitTs();

@@ -10,7 +10,8 @@
  * special: the store shows whole commits in the order of the log, whichever way it got them.
  *
  * <p>The watches of one group that are at the end share one walk over the records, {@code
- * IdleWatches}. So a commit wakes only the watches of its keys.
+ * IdleWatches}. So a commit wakes only the watches of its keys. The idle watches of a client join
+ * that walk through a feed.
  *
  * <p>A watch holds nothing back. The watermark removes commit records when it reaches them, and a
  * subscription whose position it has passed ends with ReadTimestampCompactedException. The

@@ -4,8 +4,16 @@ package io.kvorum.raft.internal.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.api.GroupMember;
+import io.kvorum.api.StoreFailedException;
+import io.kvorum.raft.internal.protocol.NodeProto.CallProto;
+import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Protos;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.runtime.Activity;
 import io.kvorum.raft.internal.runtime.ManualClock;
+import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Serving;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,6 +104,86 @@ final class LeaderCacheTest {
     cache.refresh();
     clock.advance(Duration.ofMillis(50));
     assertThat(cache.leader()).contains("n2");
+  }
+
+  @Test
+  void aReadLeavesAFrozenLeaderOnceItsSuccessorIsElected() {
+    LeaderCache cache = cache();
+    tells("n1", GROUP, "n1", "n1", "n1", "n2", "n3");
+    tells("n2", GROUP, "n2", "n1", "n1", "n2", "n3");
+    cache.refresh();
+    says.remove("n1");
+    Scheduler scheduler = clock.scheduler();
+    PeerAnswer result = new PeerAnswer.Result(ResultProto.getDefaultInstance());
+    Failover members =
+        new Failover(
+            cache,
+            (member, request) ->
+                cache.expect(
+                    member,
+                    member.equals("n1")
+                        ? new CompletableFuture<>()
+                        : CompletableFuture.completedFuture(result)),
+            scheduler,
+            new Serving("c", new Activity(scheduler)),
+            Optional::empty);
+    var read =
+        members.read(
+            CallProto.Builder::setGet,
+            Protos.applied(0),
+            scheduler.deadline(Duration.ofSeconds(10)));
+    clock.advance(Duration.ofMillis(600));
+    assertThat(read).as("a slow leader keeps its calls").isNotDone();
+
+    tells("n2", GROUP, "n2", "n2", "n1", "n2", "n3");
+    clock.advance(Duration.ofMillis(150));
+    assertThat(read).isCompletedWithValueMatching(answered -> answered.member().equals("n2"));
+  }
+
+  @Test
+  void aLeaderThatIsSlowWithOneCallIsAskedAlone() {
+    LeaderCache cache = cache();
+    tells("n1", GROUP, "n1", "n1", "n1", "n2");
+    cache.refresh();
+    asked.clear();
+    CompletableFuture<PeerAnswer> slow = cache.expect("n1", new CompletableFuture<>());
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(asked).containsOnly("n1");
+
+    slow.complete(new PeerAnswer.Done());
+    asked.clear();
+    clock.advance(Duration.ofSeconds(10));
+    assertThat(asked).isEmpty();
+    assertThat(clock.hasTasks()).isFalse();
+  }
+
+  @Test
+  void anIdleClientAsksEveryFiveSeconds() {
+    LeaderCache cache = cache();
+    tells("n1", GROUP, "n1", "n1", "n1", "n2");
+    cache.refresh();
+    asked.clear();
+    for (int second = 0; second < 10; second++) {
+      clock.advance(Duration.ofSeconds(1));
+      cache.refreshIdle();
+    }
+    assertThat(asked).containsExactly("n1", "n1");
+    assertThat(cache.isInUse()).isFalse();
+  }
+
+  @Test
+  void anotherHistoryIsFinalOnlyWhenNoNodeCanBeUsed() {
+    LeaderCache cache = cache();
+    List.of("n1", "n3").forEach(this::refuses);
+    says.put(SEED, CompletableFuture.failedFuture(new IOException(PeerLinks.OTHER_HISTORY)));
+    tells("n2", GROUP, "n2", "", "n1", "n2", "n3");
+    cache.refresh();
+    assertThat(cache.denial()).isEmpty();
+
+    refuses("n2");
+    clock.advance(Duration.ofSeconds(1));
+    cache.refresh();
+    assertThat(cache.denial()).containsInstanceOf(StoreFailedException.class);
   }
 
   @Test

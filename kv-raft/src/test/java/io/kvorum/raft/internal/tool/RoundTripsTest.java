@@ -118,6 +118,29 @@ final class RoundTripsTest {
     }
   }
 
+  @Test
+  void theCursorsOfClientsEndWithTheirConnections() {
+    try (KvNode node = KvNode.builder().dataDir(folder).requestTimeout(PATIENCE).start()) {
+      long ts = node.kv().put(key(1), key(1)).timestamp();
+      String address = Objects.requireNonNull(node.members().get("n1")).address();
+      PeerRequest open =
+          new PeerRequest.Call(
+              CallProto.newBuilder().setScan(Protos.applied(ts).setPin(true)).build());
+      for (int client = 0; client < 5; client++) { // more than the member keeps for all
+        try (PeerLinks links =
+            PeerLinks.to(address, new GrpcNetwork(Dialling.PLAIN), 1 << 24, PATIENCE)) {
+          for (int i = 0; i < 64; i++) {
+            await()
+                .pollDelay(Duration.ZERO)
+                .pollInSameThread()
+                .atMost(Duration.ofSeconds(30)) // a cursor would stay for a minute
+                .until(() -> links.ask(address, open).join() instanceof PeerAnswer.Result);
+          }
+        }
+      }
+    }
+  }
+
   private Server relay(String address, PeerLinks links) throws IOException {
     RpcServer relay =
         RpcServer.of(

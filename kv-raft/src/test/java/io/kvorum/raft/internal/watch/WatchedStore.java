@@ -11,20 +11,22 @@ import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /** A store that entries are applied to, as on a replica. */
-final class WatchedStore implements AutoCloseable {
+public final class WatchedStore implements AutoCloseable {
 
   final CheckpointableStore store = InMemoryMvccStore.create(StoreOptions.defaults());
-  final AppliedWaiters waiters = new AppliedWaiters(LogPosition.NONE, 0);
+  public final AppliedWaiters waiters = new AppliedWaiters(LogPosition.NONE, 0);
   private long index;
 
   /** Applies one entry and returns the timestamp of its last request. */
-  long apply(Request... requests) {
+  public long apply(Request... requests) {
     List<Outcome> outcomes;
     LogPosition position = new LogPosition(1, ++index);
     try (RaftBatch batch = store.openRaftBatch()) {
@@ -35,8 +37,13 @@ final class WatchedStore implements AutoCloseable {
     return ((Outcome.Committed) outcomes.get(outcomes.size() - 1)).commitTs();
   }
 
-  long put(String key, String value) {
+  public long put(String key, String value) {
     return apply(new Request.Write(List.of(Mutation.put(bytes(key), bytes(value)))));
+  }
+
+  /** The walk over its commits. */
+  public IdleWatches idleWatches(Executor threads, Ticker ticker) {
+    return new IdleWatches(store, waiters, threads, ticker);
   }
 
   /** Takes over the content of another replica, as when it has fallen behind. */
@@ -47,7 +54,7 @@ final class WatchedStore implements AutoCloseable {
     waiters.advance(position, store.lastCommitTs());
   }
 
-  static byte[] bytes(String text) {
+  public static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
