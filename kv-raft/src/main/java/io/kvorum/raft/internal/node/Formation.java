@@ -6,9 +6,10 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.rpc.PeerLinks;
+import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Backoff;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.time.Duration;
@@ -20,9 +21,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -126,30 +125,29 @@ final class Formation {
     Seeds seeds = Seeds.of(settings, names);
     Set<String> addresses = new LinkedHashSet<>(seeds.addresses());
     addresses.addAll(callers);
-    Map<String, CompletableFuture<PeerAnswer>> answers = new LinkedHashMap<>();
+    Map<String, CompletableFuture<Responses>> answers = new LinkedHashMap<>();
     addresses.forEach(address -> answers.put(address, ask(links, address, settings.scheduler())));
     SortedMap<String, Map<String, String>> empty = new TreeMap<>();
     SortedMap<String, String> others = new TreeMap<>();
-    for (Map.Entry<String, CompletableFuture<PeerAnswer>> asked : answers.entrySet()) {
+    for (Map.Entry<String, CompletableFuture<Responses>> asked : answers.entrySet()) {
       String address = asked.getKey();
-      PeerAnswer answer;
-      try {
-        answer = asked.getValue().join();
-      } catch (CompletionException e) {
-        others.put(address, CompletionCause.reason(e));
-        continue;
-      }
-      if (answer instanceof PeerAnswer.Members members) {
+      Responses responses = asked.getValue().join();
+      PeerAnswer.Members members = responses.members().answer().orElse(null);
+      Response<PeerAnswer.Condition> condition = responses.condition();
+      PeerAnswer.Condition told = condition == null ? null : condition.answer().orElse(null);
+      if (members != null) {
         Joining.check(settings, address, members);
         if (members.addresses().containsKey(members.self())) {
           return members.addresses();
         }
         veto = "replica " + members.self() + " at " + address + " belongs to a cluster";
         callers.addAll(members.addresses().values());
-      } else if (answer instanceof PeerAnswer.Condition told && told.fact(ID).isPresent()) {
+      } else if (told != null && told.fact(ID).isPresent()) {
         add(empty, address, told.facts());
+      } else if (told != null) {
+        others.put(address, "it is starting");
       } else {
-        others.put(address, answer instanceof PeerAnswer.Refused no ? no.why() : "it is starting");
+        others.put(address, (condition == null ? responses.members() : condition).why());
       }
     }
     String known = veto;
@@ -209,17 +207,22 @@ final class Formation {
     }
   }
 
-  private static CompletableFuture<PeerAnswer> ask(PeerLinks links, String address, Ticker ticker) {
-    return ticker.orTimeout(
-        links
-            .ask(address, new PeerRequest.AskMembers())
-            .thenCompose(
-                answer ->
-                    answer instanceof PeerAnswer.Refused
-                        ? links.ask(address, new PeerRequest.AskCondition())
-                        : CompletableFuture.completedFuture(answer)),
-        ANSWER_MILLIS,
-        TimeUnit.MILLISECONDS);
+  /* Only a node that refuses to name its members is asked for its condition. */
+  private record Responses(
+      Response<PeerAnswer.Members> members, @Nullable Response<PeerAnswer.Condition> condition) {}
+
+  private static CompletableFuture<Responses> ask(Peers peers, String address, Ticker ticker) {
+    Deadline end = ticker.deadline(Duration.ofMillis(ANSWER_MILLIS));
+    return peers
+        .call(address, new PeerRequest.AskMembers(), ticker, ANSWER_MILLIS)
+        .thenCompose(
+            members ->
+                members.refusal().isEmpty()
+                    ? CompletableFuture.completedFuture(new Responses(members, null))
+                    : peers
+                        .call(
+                            address, new PeerRequest.AskCondition(), ticker, end.remainingMillis())
+                        .thenApply(condition -> new Responses(members, condition)));
   }
 
   private void called(String by, List<String> addresses) {

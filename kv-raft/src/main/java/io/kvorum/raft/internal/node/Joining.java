@@ -5,8 +5,8 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.rpc.PeerLinks;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -14,7 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
 /** Finds out the members of the group that a replica joins. */
@@ -41,21 +40,16 @@ final class Joining {
       long longest = settings.requestTimeout().toMillis() / (2L * addresses.size());
       for (String address : addresses) {
         long millis = Math.max(1, deadline.atMost(longest).remainingMillis());
-        String why;
-        try {
-          PeerAnswer answer = askMembers(settings, address, millis);
-          if (answer instanceof PeerAnswer.Members members) {
-            check(settings, address, members);
-            if (members.addresses().containsKey(members.self())) {
-              return members.addresses();
-            }
-            why = "it is no member yet"; // and may know only the members of long ago
-          } else {
-            why = answer instanceof PeerAnswer.Refused refused ? refused.why() : answer.toString();
+        Response<PeerAnswer.Members> response = askMembers(settings, address, millis);
+        PeerAnswer.Members members = response.answer().orElse(null);
+        if (members != null) {
+          check(settings, address, members);
+          if (members.addresses().containsKey(members.self())) {
+            return members.addresses();
           }
-        } catch (CompletionException e) {
-          why = CompletionCause.reason(e);
         }
+        // A replica that is no member may know only the members of long ago.
+        String why = members == null ? response.why() : "it is no member yet";
         if (millis >= TELLING_MILLIS || !silent.containsKey(address)) {
           silent.put(address, why);
         }
@@ -100,13 +94,7 @@ final class Joining {
     long millis = settings.requestTimeout().toMillis() / Math.max(1, addresses.size());
     Map<String, PeerAnswer.Members> answers = new LinkedHashMap<>();
     for (String address : addresses) {
-      try {
-        if (askMembers(settings, address, millis) instanceof PeerAnswer.Members members) {
-          answers.put(address, members);
-        }
-      } catch (CompletionException e) {
-        // No replica runs there.
-      }
+      askMembers(settings, address, millis).answer().ifPresent(told -> answers.put(address, told));
     }
     return answers;
   }
@@ -117,13 +105,10 @@ final class Joining {
         : settings.join();
   }
 
-  private static PeerAnswer askMembers(NodeSettings settings, String address, long millis) {
+  private static Response<PeerAnswer.Members> askMembers(
+      NodeSettings settings, String address, long millis) {
     try (PeerLinks links = link(settings, address)) {
-      return settings
-          .scheduler()
-          .orTimeout(
-              links.ask(address, new PeerRequest.AskMembers()), millis, TimeUnit.MILLISECONDS)
-          .join();
+      return links.call(address, new PeerRequest.AskMembers(), settings.scheduler(), millis).join();
     }
   }
 

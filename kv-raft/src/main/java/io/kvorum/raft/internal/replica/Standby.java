@@ -7,13 +7,13 @@ import io.kvorum.raft.internal.node.GroupSeat;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
@@ -131,18 +131,18 @@ final class Standby {
   private CompletableFuture<PeerAnswer.Members> members(String address) {
     return ask(address, new PeerRequest.AskMembers(), ANSWER_MILLIS)
         .thenApply(
-            answer -> {
-              if (answer instanceof PeerAnswer.Members told
-                  && told.group().equals(server.group())) {
-                return told;
-              }
-              throw new UnavailableException(address + " tells no members of this group", null);
-            });
+            response ->
+                response
+                    .answer()
+                    .filter(told -> told.group().equals(server.group()))
+                    .orElseThrow(
+                        () ->
+                            new UnavailableException(
+                                address + " tells no members of this group", null)));
   }
 
-  private CompletableFuture<PeerAnswer> ask(String address, PeerRequest request, long millis) {
-    return settings
-        .scheduler()
-        .orTimeout(seat.links().ask(address, request), millis, TimeUnit.MILLISECONDS);
+  private <A extends PeerAnswer> CompletableFuture<Response<A>> ask(
+      String address, PeerRequest.Expects<A> request, long millis) {
+    return seat.links().call(address, request, settings.scheduler(), millis);
   }
 }
