@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.testkit.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.testkit.Seeds;
+import io.kvorum.testkit.simulation.kernel.SimulationJvm;
+import io.kvorum.testkit.simulation.kernel.SimulationJvm.Run;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("slow")
+final class SimulationTest {
+
+  private static final int SEEDS = 30 * Integer.getInteger("kvorum.effort", 1);
+  private static final int REPEATED = 3;
+
+  /** A control ends at its first failing seed. */
+  private static final int SEEDS_OF_A_CONTROL = 2_000;
+
+  @Test
+  void seedsPassAndGiveTheSameHashInAnotherJvm() {
+    long first = Math.abs(Seeds.of(SimulationTest.class) / 2);
+    Run all = SimulationJvm.of(Scenario.class).run(first, SEEDS);
+    assertThat(all.hasPassed()).as(all.output()).isTrue();
+
+    long later = first + SEEDS - REPEATED;
+    Path jdk = Path.of(System.getProperty("kvorum.otherJdk", System.getProperty("java.home")));
+    Run again = SimulationJvm.of(Scenario.class).javaHome(jdk).run(later, REPEATED);
+    assertThat(again.hashes()).hasSize(REPEATED).isEqualTo(all.hashes().tailMap(later));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"groups_wrong_reads_apart", "NodeAnswersUnderTwoNames"})
+  void aPlantedFaultIsFound(String plant) {
+    Run run = SimulationJvm.of(Scenario.class).plant(plant).run(1, SEEDS_OF_A_CONTROL);
+    assertThat(run.hasFailedSeed()).as(run.output()).isTrue();
+  }
+}
