@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import java.util.Optional;
-import org.apache.ratis.metrics.MetricRegistries;
-import org.apache.ratis.metrics.MetricRegistryInfo;
-import org.apache.ratis.metrics.RatisMetricRegistry;
-import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
+import io.kvorum.raft.internal.ratis.Production;
 
 /**
  * What the Raft logs of this process have synced, as Ratis counts it. For benchmarks.
@@ -24,14 +20,6 @@ public final class RaftLogIo {
 
   /** How often a log was synced, all open replicas of this process together. */
   public static long syncs() {
-    MetricRegistries registries = MetricRegistries.global();
-    long sum = 0;
-    for (MetricRegistryInfo info : registries.getMetricRegistryInfos()) {
-      Optional<RatisMetricRegistry> registry = registries.get(info);
-      if (registry.isPresent() && info.getMetricsComponentName().equals("log_worker")) {
-        sum += registry.get().counter(SegmentedRaftLogMetrics.RAFT_LOG_FLUSH_COUNT).getCount();
-      }
-    }
-    return sum;
+    return Production.logSyncs();
   }
 }

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.log;
 
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +22,22 @@ public final class StoredMembers {
   private static final String FILE = "raft-meta.conf";
 
   private StoredMembers() {}
+
+  /** The position of the entry that {@link #read} reads. */
+  public static Optional<LogPosition> position(Path log) throws IOException {
+    return applied(log).map(entry -> new LogPosition(entry.getTerm(), entry.getIndex()));
+  }
+
+  /**
+   * The voters that a start would find: those of the newest entry, committed or not. The log must
+   * be checked.
+   */
+  public static Set<String> newest(Path log) throws IOException {
+    return Stream.concat(applied(log).stream(), StoredLog.lastConfiguration(log).stream())
+        .max(Comparator.comparingLong(LogEntryProto::getIndex))
+        .map(entry -> voters(entry).keySet())
+        .orElse(Set.of());
+  }
 
   /**
    * The address of each voter, by name; empty when no configuration entry has been committed yet.

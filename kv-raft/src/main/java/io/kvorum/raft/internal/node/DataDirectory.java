@@ -5,7 +5,6 @@ import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.log.RaftLogTail;
-import io.kvorum.raft.internal.log.StoredLog;
 import io.kvorum.raft.internal.log.StoredMembers;
 import io.kvorum.raft.internal.member.PeerIncarnations;
 import io.kvorum.store.DirectoryLock;
@@ -13,11 +12,8 @@ import io.kvorum.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -93,13 +89,7 @@ public final class DataDirectory implements AutoCloseable {
       return;
     }
     RaftLogTail.Result unused = RaftLogTail.check(log, settings.maxEntryBytes());
-    Set<String> voters =
-        Stream.concat(
-                StoredMembers.applied(log).stream(), StoredLog.lastConfiguration(log).stream())
-            .max(Comparator.comparingLong(LogEntryProto::getIndex))
-            .map(entry -> StoredMembers.voters(entry).keySet())
-            .orElse(Set.of());
-    if (voters.equals(Set.of(identity.replica()))) {
+    if (StoredMembers.newest(log).equals(Set.of(identity.replica()))) {
       Path aside = Files.createTempDirectory(root, "unfinished-copy-");
       for (Path part : List.of(store(), raft())) {
         if (Files.exists(part)) {

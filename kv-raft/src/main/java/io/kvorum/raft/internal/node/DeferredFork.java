@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -128,14 +127,14 @@ public final class DeferredFork {
   /* False if a replica has run since. Reads one segment at most, and needs no lock. */
   private boolean mayBeNew() {
     try {
-      Optional<LogEntryProto> members = StoredMembers.applied(log);
+      Optional<LogPosition> members = StoredMembers.position(log);
       if (members.isEmpty()) {
         return Files.isDirectory(log)
             && StoredLog.last(log).isEmpty()
             && !CheckpointCheck.checkpoints(log.resolveSibling("sm")).isEmpty();
       }
-      return StoredMembers.voters(members.get()).keySet().equals(Set.of(settings.self().id()))
-          && StoredLog.last(log).filter(last -> last.index() >= members.get().getIndex()).isEmpty();
+      return StoredMembers.read(log).keySet().equals(Set.of(settings.self().id()))
+          && StoredLog.last(log).filter(last -> last.index() >= members.get().index()).isEmpty();
     } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
       return false; // a torn log, which no restore or recovery leaves; the start judges it
     }
@@ -144,18 +143,18 @@ public final class DeferredFork {
   /* The last timestamp of the old history; empty if no fork is due. */
   private OptionalLong lackingFork() throws IOException {
     RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.LONGEST_ENTRY_BYTES);
-    Optional<LogEntryProto> members = StoredMembers.applied(log);
+    Optional<LogPosition> members = StoredMembers.position(log);
     try (CheckpointableStore store = StoppedReplica.openStore(root, settings.environment())) {
       FeatureLevel.checkKnown(store);
       return members.isPresent() ? afterRecovery(store, members.get()) : afterRestore(store);
     }
   }
 
-  private OptionalLong afterRecovery(CheckpointableStore store, LogEntryProto members)
+  private OptionalLong afterRecovery(CheckpointableStore store, LogPosition members)
       throws IOException {
     LogPosition applied = store.appliedPosition();
     LogPosition last = StoredLog.last(log).filter(end -> end.isAfter(applied)).orElse(applied);
-    if (members.getTerm() != last.term() || members.getIndex() != last.index() + 1) {
+    if (members.term() != last.term() || members.index() != last.index() + 1) {
       return OptionalLong.empty();
     }
     StoredLog.applyAll(log, store); // a killed store may lack its level, too

@@ -5,13 +5,13 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
 import io.kvorum.fsm.apply.LogReplay;
-import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
+import io.kvorum.raft.internal.log.NewLog;
 import io.kvorum.raft.internal.log.StoredLog;
 import io.kvorum.raft.internal.member.PeerIncarnations;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -21,10 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
-import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.server.storage.RaftStorageMetadata;
-import org.apache.ratis.util.SizeInBytes;
 
 /**
  * Begins a new history on a store that was restored or recovered, while no replica runs on it. A
@@ -199,23 +195,7 @@ public final class HistoryFork {
       throws IOException {
     Path group = DataDirectory.log(root, cluster).resolveSibling(".").normalize();
     Files.createDirectories(group);
-    try (RaftStorage storage =
-        RaftStorage.newBuilder()
-            .setDirectory(group.toFile())
-            .setOption(RaftStorage.StartupOption.RECOVER)
-            .setLogCorruptionPolicy(CorruptionPolicy.getDefault())
-            .setStorageFreeSpaceMin(SizeInBytes.valueOf(0))
-            .build()) {
-      storage.initialize();
-      // No replica of the old group has been in this term, so its log cannot pass for the new
-      // group's log.
-      long above = store.appliedPosition().term() + 1;
-      storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(above, null));
-      CheckpointExport.begin(
-          store,
-          storage.getStorageDir().getStateMachineDir().toPath(),
-          storage.getStorageDir().getTmpDir().toPath());
-    }
+    NewLog.begin(group, store);
     for (Path dir = group;
         !dir.equals(root.getParent());
         dir = dir.resolveSibling(".").normalize()) {

@@ -18,8 +18,13 @@ import io.kvorum.store.rocks.db.BlockCache;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.metrics.MetricRegistries;
+import org.apache.ratis.metrics.MetricRegistryInfo;
+import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -54,6 +59,19 @@ public final class Production implements Environment {
   @Override
   public Stores stores(StoreOptions options) {
     return new RocksStores(BlockCache.of(options));
+  }
+
+  /** How often the logs of this process were fsynced, as Ratis counts it. */
+  public static long logSyncs() {
+    MetricRegistries registries = MetricRegistries.global();
+    long sum = 0;
+    for (MetricRegistryInfo info : registries.getMetricRegistryInfos()) {
+      Optional<RatisMetricRegistry> registry = registries.get(info);
+      if (registry.isPresent() && info.getMetricsComponentName().equals("log_worker")) {
+        sum += registry.get().counter(SegmentedRaftLogMetrics.RAFT_LOG_FLUSH_COUNT).getCount();
+      }
+    }
+    return sum;
   }
 
   private record RocksStores(BlockCache cache) implements Stores {
