@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -36,7 +35,7 @@ final class ScaleScriptTest {
       #!/bin/sh
       case $1 in
         get) echo "$PODS" ;;
-        exec) [ "$2" = kv-1 ] && shift 5 && exec %s "$@" --at %s ;;
+        exec) [ "$2" = kv-1 ] && shift 5 && exec COMMAND "$@" --at ADDRESS ;;
         scale) echo "$*" >scaled ;;
       esac
       """;
@@ -106,7 +105,8 @@ final class ScaleScriptTest {
             .collect(Collectors.joining(" "));
     Path kubectl =
         Files.writeString(
-            folder.resolve("kubectl"), String.format(Locale.ROOT, KUBECTL, kv, at.get(1)));
+            folder.resolve("kubectl"),
+            KUBECTL.replace("ADDRESS", at.get(1)).replace("COMMAND", kv));
     assertThat(kubectl.toFile().setExecutable(true)).isTrue();
     ProcessBuilder script = new ProcessBuilder("/bin/sh", SCRIPT.toString(), wanted);
     script.environment().clear();
