@@ -160,6 +160,29 @@ final class PlacedClusterTest {
   }
 
   @Test
+  @Tag("nightly")
+  void anOperatorWhoWaitsOnlyForReadyExchangesAllHosts() {
+    builder(0).init();
+    start(0, 1, 2);
+    awaitVoters(FIRST_THREE);
+    node(0).cluster().createGroup("a", PATIENCE);
+    node(0).groups().route(Routes.all("a"));
+    awaitVoters(FIRST_THREE);
+    var unused = node(0).groups().sharded().put(bytes("before"), bytes("x"));
+
+    stop(2);
+    start(3);
+    stop(1);
+    nodes.put(4, builder(4).peer("kv-4", addresses.get(1)).replicas(replicas).start());
+    until(() -> node(4).ready().isYes());
+    stop(0);
+
+    unused = node(4).kv().put(bytes("after"), bytes("x"));
+    unused = node(4).groups().sharded().put(bytes("after"), bytes("x"));
+    assertThat(node(3).groups().sharded().get(bytes("before"))).isEqualTo(bytes("x"));
+  }
+
+  @Test
   void anOutdatedCopyMakesWayForANewOne() {
     builder(0).replicas(3).init();
     start(0, 1, 2);
