@@ -105,6 +105,7 @@ final class ModelsTest {
         .contains("members_three.cfg", "members_something_happens.cfg")
         .contains("members_wrong_replaces_at_once.cfg", "members_wrong_counts_removed.cfg")
         .contains("formation_list.cfg", "formation_dns.cfg", "formation_something_happens.cfg")
+        .contains("formation_outsider.cfg", "formation_wrong_outsider_silent.cfg")
         .contains("formation_wrong_majority.cfg", "formation_wrong_ignores_views.cfg")
         .contains("newcomers_three.cfg", "newcomers_something_happens.cfg")
         .contains("newcomers_wrong_votes_at_once.cfg")
