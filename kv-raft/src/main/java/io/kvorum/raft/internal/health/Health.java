@@ -20,9 +20,11 @@ public final class Health {
   private final Fitness fitness;
   private final Serving serving;
   private final Supplier<Optional<FurtherGroups>> further;
+  private final Supplier<Optional<String>> unready;
 
   /**
    * @param further returns the other groups of the node, if this replica reports for them
+   * @param unready returns a reason of the node against being ready
    */
   public Health(
       RaftGroup server,
@@ -30,7 +32,9 @@ public final class Health {
       DiskReserve reserve,
       Fitness fitness,
       Serving serving,
-      Supplier<Optional<FurtherGroups>> further) {
+      Supplier<Optional<FurtherGroups>> further,
+      Supplier<Optional<String>> unready) {
+    this.unready = unready;
     this.further = further;
     this.server = server;
     this.caughtUp = caughtUp;
@@ -55,6 +59,7 @@ public final class Health {
   public HealthAnswer ready() {
     reserve.look();
     return ended()
+        .or(unready)
         .or(fitness::unready)
         .or(caughtUp::behind)
         .or(this::groupsBehind)

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.hosting;
 import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.health.Callbacks;
 import io.kvorum.raft.internal.health.FurtherGroups;
+import io.kvorum.raft.internal.node.Bootstrap;
 import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.RaftPort;
@@ -25,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running node: its port, the {@link Replicas registry} of its replicas, and its listener. All
- * other services come as an extension. {@link NodeLifecycle} opens and closes a node. Thread-safe.
+ * A running node: its port, the {@link Replicas registry} of its replicas, its meeting with the
+ * seeds, and its listener. All other services come as an extension. {@link NodeLifecycle} opens and
+ * closes a node. Thread-safe.
  *
  * @param <E> the type of the extension
  */
@@ -40,6 +42,7 @@ public final class Node<E extends NodeExtension> {
   private final Replicas replicas;
   private final E extension;
   private final HostedReplica first;
+  private final Optional<SeedMeeting> seeds;
   private final Optional<Callbacks> callbacks;
 
   /** Opens the port and the first group. {@code opened} gets all that is opened. */
@@ -58,6 +61,10 @@ public final class Node<E extends NodeExtension> {
         new Replicas(host, replica, FurtherOwner::new, further -> extension().attach(further));
     this.extension = extend.apply(host, replicas);
     this.first = HostedReplica.of(host.settings().cluster(), replica, extension.attach(replica));
+    this.seeds =
+        host.settings().bootstrap() == Bootstrap.SEEDS
+            ? Optional.of(opened.add(new SeedMeeting(replica)))
+            : Optional.empty();
     this.callbacks =
         Optional.ofNullable(host.settings().listener())
             .map(
@@ -86,6 +93,7 @@ public final class Node<E extends NodeExtension> {
     replicas.restart();
     extension.start();
     host.keeper().start();
+    seeds.ifPresent(SeedMeeting::start);
   }
 
   public Host host() {
@@ -131,6 +139,7 @@ public final class Node<E extends NodeExtension> {
   void close() {
     boolean unused = serving().close();
     callbacks.ifPresent(Callbacks::close); // the owner knows what happens now
+    seeds.ifPresent(SeedMeeting::close);
     extension.close(); // first: the last moment of a backup needs all groups
     replicas.close();
     first.closeNow();
@@ -195,6 +204,11 @@ public final class Node<E extends NodeExtension> {
     @Override
     public Optional<FurtherGroups> furtherGroups() {
       return extension.furtherGroups();
+    }
+
+    @Override
+    public Optional<String> unready() {
+      return seeds.flatMap(SeedMeeting::unready).or(extension::unready);
     }
 
     @Override

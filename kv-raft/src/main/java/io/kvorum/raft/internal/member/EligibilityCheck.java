@@ -308,6 +308,37 @@ public final class EligibilityCheck implements AutoCloseable {
                 });
   }
 
+  /**
+   * Greets a peer that was found at an address, and takes note of its answer. Does not wait: the
+   * caller greets again if the peer has not {@link VotingEligibility#hasAnswered answered}.
+   */
+  public void greetAt(String where, String peer, Peers link) {
+    PeerRequest.Greeting greeting = greeting(members());
+    long now = scheduler.nanos();
+    CompletableFuture<?> unused =
+        link.call(where, greeting)
+            .thenApply(response -> response.orThrow(PeerAnswer.Refused::exception))
+            .thenApply(known -> standing(peer, known, now))
+            .thenAccept(
+                standing -> {
+                  if (standing.outdatesAsker() && others.names().isEmpty()) {
+                    failed.accept(olderCopyAlone(peer)); // it knows no member to catch up from
+                  } else {
+                    Standing unusedToo = note(peer, greeting, standing);
+                  }
+                });
+  }
+
+  private StoreFailedException olderCopyAlone(String peer) {
+    return new StoreFailedException(
+        "the data directory of replica "
+            + self
+            + " is an older copy, from a time when the replica was the only voter: "
+            + peer
+            + " has seen a later start. Move the directory away and start the replica again",
+        null);
+  }
+
   private synchronized PeerRequest.Greeting greeting(SortedSet<String> members) {
     return new PeerRequest.Greeting(
         self,

@@ -111,7 +111,8 @@ public final class VotingEligibility {
     return false;
   }
 
-  boolean hasAnswered(String peer) {
+  /** As {@link #isAnsweredBy}, without a greeting. */
+  public boolean hasAnswered(String peer) {
     return answered.contains(peer);
   }
 

@@ -8,7 +8,6 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
-import java.net.InetAddress;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -101,7 +100,7 @@ final class Joining {
 
   static Collection<String> addresses(NodeSettings settings) {
     return settings.bootstrap() == Bootstrap.SEEDS
-        ? Seeds.of(settings, InetAddress::getAllByName).addresses()
+        ? Seeds.of(settings).addresses()
         : settings.join();
   }
 

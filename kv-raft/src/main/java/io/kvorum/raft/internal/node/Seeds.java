@@ -15,9 +15,13 @@ import org.apache.ratis.thirdparty.io.netty.util.NetUtil;
  * @param addresses one for each instance. A name that is not known stays as it is
  * @param isOpen whether DNS decides their number, so that more may appear
  */
-record Seeds(Set<String> addresses, boolean isOpen) {
+public record Seeds(Set<String> addresses, boolean isOpen) {
 
   /** Looks the names up; waits for the name server. */
+  public static Seeds of(NodeSettings settings) {
+    return of(settings, InetAddress::getAllByName);
+  }
+
   static Seeds of(NodeSettings settings, MemberNames.Names names) {
     Set<String> addresses = new LinkedHashSet<>();
     boolean isOpen = false;

@@ -318,7 +318,14 @@ public final class Replica {
             () -> Absence.of(server.voters(), links.unreachable()),
             host.scheduler());
     this.health =
-        new Health(server, caughtUp, host.reserve(), disk.fitness(), serving, owner::furtherGroups);
+        new Health(
+            server,
+            caughtUp,
+            host.reserve(),
+            disk.fitness(),
+            serving,
+            owner::furtherGroups,
+            owner::unready);
     this.dispatcher = new Dispatcher(identities, seat.port().first().identities(), owner::mark);
     this.readCalls =
         new ReadCalls(
@@ -590,6 +597,11 @@ public final class Replica {
 
   public Leadership leadership() {
     return leadership;
+  }
+
+  /** Greets the other replicas, and finds out whether this one may vote. */
+  public EligibilityCheck admission() {
+    return eligibilityCheck;
   }
 
   public Membership membership() {

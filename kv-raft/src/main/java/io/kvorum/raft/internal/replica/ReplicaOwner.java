@@ -36,6 +36,11 @@ public interface ReplicaOwner {
     return Optional.empty();
   }
 
+  /** Why the node must not be ready, whatever the replica's state; empty if it may. */
+  default Optional<String> unready() {
+    return Optional.empty();
+  }
+
   /** The log has replaced the catalog in the replica's store. */
   default void catalogChanged() {}
 

@@ -13,6 +13,16 @@ public sealed class NeverSentException extends IOException {
     super(message, cause);
   }
 
+  /** The peer has another history than this node. */
+  public static final class OtherHistory extends NeverSentException {
+
+    private static final long serialVersionUID = 1L;
+
+    OtherHistory(String message) {
+      super(message, null);
+    }
+  }
+
   /** Another node answers at the peer's address. */
   public static final class OtherNode extends NeverSentException {
 

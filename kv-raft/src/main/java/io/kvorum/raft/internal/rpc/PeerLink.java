@@ -254,7 +254,7 @@ final class PeerLink {
       throw new CompletionException(
           answer instanceof PeerAnswer.OtherNode
               ? new NeverSentException.OtherNode(why)
-              : new NeverSentException(why, null));
+              : new NeverSentException.OtherHistory(why));
     }
     return answer;
   }

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.kvorum.fsm.wire.Request;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Nodes that meet at one seed. */
+@Timeout(300)
+@Tag("slow")
+class SeedMeetingTest {
+
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final byte[] KEY = "key".getBytes(UTF_8);
+
+  @TempDir Path folder;
+  private final List<KvNode> started = new CopyOnWriteArrayList<>();
+
+  @AfterEach
+  void closeAll() {
+    started.forEach(KvNode::close);
+  }
+
+  @Test
+  void nodesThatAllHaveNewAddressesFindEachOther() throws IOException {
+    String seed = address();
+    List<KvNode> before = List.of(found("a", seed, seed), join("b", seed), join("c", seed));
+    before.get(0).kv().put(KEY, KEY);
+    before.forEach(KvNode::close);
+
+    String moved = address();
+    KvNode b = start(node("b", address(), moved));
+    KvNode c = start(node("c", address(), moved));
+    KvNode a = start(node("a", moved, moved));
+
+    List.of(a, b, c).forEach(SeedMeetingTest::awaitReady);
+    await().atMost(PATIENCE).until(() -> knows(b, c) && knows(c, b));
+    a.close(); // the seed has passed their addresses on
+    assertThat(b.kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
+  void aNodeIsNotReadyWhileItsSeedHasAnotherHistory() throws IOException {
+    String seed = address();
+    String apart = address();
+    node("a", seed, seed).init(); // while neither hears the other
+    KvNode other = found("b", apart, seed);
+
+    KvNode cluster = awaitReady(start(node("a", seed, seed)));
+
+    await().atMost(PATIENCE).until(() -> !other.ready().isYes());
+    assertThat(other.ready().reason()).contains(seed, "another history");
+    assertThat(cluster.ready().isYes()).isTrue();
+  }
+
+  private static boolean knows(KvNode node, KvNode other) {
+    String address = other.groups().first().host().settings().self().address();
+    return address.equals(node.groups().first().membership().all().get(other.id()));
+  }
+
+  private static String address() throws IOException {
+    return "127.0.0.1:" + ReservedPort.next();
+  }
+
+  private KvNode.Builder node(String id, String address, String seed) {
+    return KvNode.builder()
+        .dataDir(folder.resolve(id))
+        .peer(id, address)
+        .seeds(seed)
+        .requestTimeout(PATIENCE)
+        .startTimeout(PATIENCE);
+  }
+
+  private KvNode found(String id, String address, String seed) {
+    node(id, address, seed).init();
+    return awaitReady(start(node(id, address, seed)));
+  }
+
+  private KvNode join(String id, String seed) throws IOException {
+    return awaitReady(start(node(id, address(), seed)));
+  }
+
+  private KvNode start(KvNode.Builder builder) {
+    KvNode node = builder.start();
+    started.add(node);
+    return node;
+  }
+
+  private static KvNode awaitReady(KvNode node) {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> {
+              assertThat(node.ready().isYes()).as(node.ready().reason()).isTrue();
+              assertThat(node.featureLevel()).isGreaterThanOrEqualTo(Request.HISTORY_LEVEL);
+            });
+    return node;
+  }
+}
