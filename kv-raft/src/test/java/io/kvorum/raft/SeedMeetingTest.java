@@ -65,6 +65,18 @@ class SeedMeetingTest {
     assertThat(cluster.ready().isYes()).isTrue();
   }
 
+  @Test
+  void anEmptySeedJoinsANodeWithDataThatIsNoSeed() throws IOException {
+    String seed = address();
+    String outside = address();
+    node("b", outside, seed).init();
+    start(node("b", outside, seed).replicas(1)).kv().put(KEY, KEY);
+
+    KvNode emptied = start(node("a", seed, seed).replicas(1));
+
+    assertThat(emptied.kv().get(KEY)).isEqualTo(KEY);
+  }
+
   private static boolean knows(KvNode node, KvNode other) {
     String address = other.groups().first().host().settings().self().address();
     return address.equals(node.groups().first().membership().all().get(other.id()));

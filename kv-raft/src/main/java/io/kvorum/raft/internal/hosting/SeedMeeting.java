@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A seed of the node's own history is greeted, and so learns where the node is. If the seed
  *       knows a member at another address, the node visits that address too.
+ *   <li>A seed without a replica is greeted, so that it joins the node and founds no cluster.
  *   <li>A seed of another history counts against the node, see {@link SeedHistories}.
  * </ul>
  *
@@ -133,6 +134,8 @@ final class SeedMeeting implements AutoCloseable {
                 PeerAnswer.Members told = response.answer().orElseThrow();
                 meet(seed, told);
                 visitMoved(told);
+              } else if (answer == SeedHistories.Answer.NONE && histories.objection().isEmpty()) {
+                first.admission().announceAt(seed, this::ask);
               }
             });
   }

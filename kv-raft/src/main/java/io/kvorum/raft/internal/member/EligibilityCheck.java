@@ -329,6 +329,11 @@ public final class EligibilityCheck implements AutoCloseable {
                 });
   }
 
+  /** Greets a node that has no replica yet, and so no answer. Does not wait. */
+  public void announceAt(String where, Peers link) {
+    CompletableFuture<?> unused = link.ask(where, greeting(members()));
+  }
+
   private StoreFailedException olderCopyAlone(String peer) {
     return new StoreFailedException(
         "the data directory of replica "

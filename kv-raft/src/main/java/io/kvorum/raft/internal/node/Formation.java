@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The start of a node that has seeds and a number of replicas, and does not know its group. The
- * node asks all seeds in rounds, and joins the first member that answers.
+ * node asks all seeds in rounds, and joins the first member that answers. It also asks the nodes
+ * with data that have greeted or called it, and founds nothing once there was such a node.
  *
  * <p>A round in which every seed says that its directory is empty gives the node a <em>view</em>:
  * the ids of the seeds. The node founds the cluster if its id is the lowest in its view, and every
@@ -136,6 +137,11 @@ final class Formation {
       Response<PeerAnswer.Condition> condition = responses.condition();
       PeerAnswer.Condition told = condition == null ? null : condition.answer().orElse(null);
       if (members != null) {
+        if (!hasListened
+            && !seeds.addresses().contains(address)
+            && !Joining.isOfGroup(settings, members)) {
+          continue; // left over from before a recovery; the recovered node may greet in a moment
+        }
         Joining.check(settings, address, members);
         if (members.addresses().containsKey(members.self())) {
           return members.addresses();
@@ -226,7 +232,7 @@ final class Formation {
   }
 
   private void called(String by, List<String> addresses) {
-    veto = "replica " + by + " counts this one as a member of a cluster";
+    veto = "replica " + by + " holds the data of a cluster";
     callers.addAll(addresses);
   }
 

@@ -76,7 +76,7 @@ final class Joining {
     running(settings, addresses(settings))
         .forEach(
             (address, members) -> {
-              if (members.group().equals(group(settings))) {
+              if (isOfGroup(settings, members)) {
                 throw new InvalidArgumentException(
                     "cluster "
                         + settings.cluster()
@@ -124,8 +124,12 @@ final class Joining {
     return NodeSettings.idOf(settings.cluster());
   }
 
+  static boolean isOfGroup(NodeSettings settings, PeerAnswer.Members members) {
+    return members.group().equals(group(settings));
+  }
+
   static void check(NodeSettings settings, String address, PeerAnswer.Members members) {
-    if (!members.group().equals(group(settings))) {
+    if (!isOfGroup(settings, members)) {
       throw ofAnotherCluster(settings, address);
     }
     if (members.self().equals(settings.self().id())) {

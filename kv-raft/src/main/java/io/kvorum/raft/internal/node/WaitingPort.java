@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /**
  * The port of a node that has no group yet. The port detects a group that counts the node as a
- * member, for such a group keeps calling.
+ * member, for such a group keeps calling. A seed also hears each node with data that greets it.
  */
 final class WaitingPort {
 
@@ -72,7 +72,8 @@ final class WaitingPort {
     PeerRequest request = addressed.group() == null ? addressed.request() : null;
     if (request instanceof PeerRequest.Greeting greeting
         && greeting.remembers()
-        && greeting.members().contains(settings.self().id())) {
+        && (settings.bootstrap() == Bootstrap.SEEDS
+            || greeting.members().contains(settings.self().id()))) {
       called(greeting.asker(), List.of(greeting.address()), sender);
     } else if (request instanceof PeerRequest.TermProbe probe && !probe.asker().isEmpty()) {
       called(probe.asker(), List.of(), sender);
