@@ -3,13 +3,19 @@ package io.kvorum.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -75,6 +81,32 @@ class SeedMeetingTest {
     KvNode emptied = start(node("a", seed, seed).replicas(1));
 
     assertThat(emptied.kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
+  void anIdMovesOnlyWhileItsOldAddressIsSilent() throws IOException {
+    String seed = address();
+    KvNode a = found("a", seed, seed);
+    KvNode b = join("b", seed);
+    String held = b.groups().first().host().settings().self().address();
+    String elsewhere = address();
+    KvNode.Builder twin = node("b", elsewhere, seed).dataDir(folder.resolve("twin"));
+
+    assertThatThrownBy(() -> start(twin))
+        .isInstanceOf(InvalidArgumentException.class)
+        .hasMessageContainingAll(held, "an id of its own");
+    // Release 0.3 starts all the same, and greets. In another namespace it has the same address.
+    for (String claimed : List.of(elsewhere, held)) {
+      PeerRequest greeting =
+          new PeerRequest.Greeting("b", "1/1/1", false, new TreeSet<>(Set.of("a", "b")), claimed);
+      assertThat(b.groups().first().seat().links().ask("a", greeting).join())
+          .isInstanceOfSatisfying(
+              PeerAnswer.Refused.class, refused -> assertThat(refused.why()).contains(held));
+    }
+    a.kv().put(KEY, KEY);
+
+    b.close();
+    assertThat(start(twin).kv().get(KEY)).isEqualTo(KEY);
   }
 
   private static boolean knows(KvNode node, KvNode other) {

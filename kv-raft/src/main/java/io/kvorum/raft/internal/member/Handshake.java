@@ -7,6 +7,7 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.rpc.HostNames;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,6 +16,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Tells other replicas the standing of this replica in its group. Any thread. */
 public final class Handshake {
@@ -79,7 +81,7 @@ public final class Handshake {
             greeting.earlier().stream().map(Incarnation::parse).toList(),
             greeting.remembers(),
             greeting.address(),
-            addresses.getOrDefault(greeting.asker(), learners.get().get(greeting.asker())));
+            addressOf(greeting.asker()));
     String elsewhere = incarnations.moved().get(greeting.asker());
     if (elsewhere != null) {
       moved.accept(greeting.asker(), elsewhere);
@@ -91,6 +93,22 @@ public final class Handshake {
     boolean together = !greeting.remembers() && memory.beganWith().contains(start);
     return new PeerAnswer.Acquainted(
         term(), memory.remembers(), outdated, together, memory.isAfterRemoval(), clock.ownMillis());
+  }
+
+  /**
+   * Where a replica was reached so far, if this greeting would move its id to another address or
+   * directory; else empty.
+   */
+  public Optional<String> addressBeforeMove(PeerRequest.Greeting greeting) {
+    return incarnations.addressBeforeMove(
+        greeting.asker(),
+        Incarnation.parse(greeting.start()),
+        greeting.address(),
+        addressOf(greeting.asker()));
+  }
+
+  private @Nullable String addressOf(String replica) {
+    return members.get().getOrDefault(replica, learners.get().get(replica));
   }
 
   /** Answers a replica that is no member and may not become a member, and keeps nothing of it. */

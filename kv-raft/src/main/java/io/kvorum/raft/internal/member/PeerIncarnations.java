@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -86,6 +87,18 @@ public final class PeerIncarnations {
     return newest.entrySet().stream()
         .filter(replica -> replica.getValue().moved())
         .collect(Collectors.toMap(Map.Entry::getKey, replica -> replica.getValue().address()));
+  }
+
+  /** See {@link Handshake#addressBeforeMove}; the arguments are those of {@link #meet}. */
+  synchronized Optional<String> addressBeforeMove(
+      String replica, Incarnation start, String address, @Nullable String inGroup) {
+    Seen known = newest.get(replica);
+    if (known == null) {
+      return Optional.ofNullable(inGroup).filter(old -> !old.equals(address));
+    }
+    String old = inGroup == null || inGroup.equals(address) ? known.address() : inGroup;
+    boolean stays = old.equals(address) && start.made() == known.start().made();
+    return stays || start.equals(known.start()) ? Optional.empty() : Optional.of(old);
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.node;
 
+import io.kvorum.api.GroupMember;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
@@ -20,6 +21,8 @@ final class Joining {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long TELLING_MILLIS = 500; // a shorter try knows only that it was short
+  private static final long SILENCE_MILLIS = 2_000;
+  private static final long SLOW_ANSWER_MILLIS = 5_000;
   static final int LONGEST_ANSWER_BYTES = 1024 * 1024;
 
   private Joining() {}
@@ -128,6 +131,7 @@ final class Joining {
     return members.group().equals(group(settings));
   }
 
+  /** Refuses a group of another name, and a group in which this replica's id is in use. */
   static void check(NodeSettings settings, String address, PeerAnswer.Members members) {
     if (!isOfGroup(settings, members)) {
       throw ofAnotherCluster(settings, address);
@@ -135,6 +139,20 @@ final class Joining {
     if (members.self().equals(settings.self().id())) {
       throw ofSameId(address, members.self());
     }
+    GroupMember listed = members.members().get(settings.self().id());
+    if (listed != null && isHeld(settings, listed)) {
+      throw ofSameId(listed.address(), listed.id());
+    }
+  }
+
+  /* Whether a member still runs at an address that is not this replica's. */
+  private static boolean isHeld(NodeSettings settings, GroupMember listed) {
+    long millis = listed.reachable() ? SLOW_ANSWER_MILLIS : SILENCE_MILLIS;
+    return !listed.address().equals(settings.self().address())
+        && askMembers(settings, listed.address(), millis)
+            .answer()
+            .filter(told -> isOfGroup(settings, told) && told.self().equals(listed.id()))
+            .isPresent();
   }
 
   static InvalidArgumentException ofAnotherCluster(NodeSettings settings, String address) {

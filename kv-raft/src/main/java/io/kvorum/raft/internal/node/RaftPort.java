@@ -38,6 +38,7 @@ public final class RaftPort {
   private final Map<UUID, HostedGroup> groups = new ConcurrentHashMap<>();
   private final Gates gates;
   private final NodeChecks checks = new NodeChecks();
+  private final ReplicaIdentity identity;
   private final GroupCalls calls;
   private final Environment.Raft raft;
   private final Runnable releaseHost;
@@ -45,7 +46,7 @@ public final class RaftPort {
 
   private RaftPort(Host host, HostedGroup group, Opened opened) throws IOException {
     NodeSettings settings = host.settings();
-    ReplicaIdentity identity = host.directory().identity();
+    this.identity = host.directory().identity();
     Network network = settings.network();
     this.self = host.id();
     this.gates = new Gates(self);
@@ -151,6 +152,11 @@ public final class RaftPort {
         ? CompletableFuture.completedFuture(
             new PeerAnswer.Refused(Refusal.UNAVAILABLE, "this node does not host the group"))
         : group.answer(addressed.request(), caller);
+  }
+
+  /** The history of the node's first group; null until its replica has applied it. */
+  public @Nullable UUID history() {
+    return identity.history();
   }
 
   /** Hears the groups that count this node as a member. */

@@ -112,9 +112,17 @@ public sealed interface PeerAnswer {
    * @param self the answering replica
    * @param level as in {@link Clock}
    * @param members by name
+   * @param start of the answering replica, as in {@link PeerRequest.Greeting}; empty if it is of
+   *     release 0.3 or older
    */
-  record Members(UUID group, String self, int level, SortedMap<String, GroupMember> members)
+  record Members(
+      UUID group, String self, int level, SortedMap<String, GroupMember> members, String start)
       implements PeerAnswer {
+
+    /** Without a start. */
+    public Members(UUID group, String self, int level, SortedMap<String, GroupMember> members) {
+      this(group, self, level, members, "");
+    }
 
     /** {@code host:port} of each voter, by name. */
     public SortedMap<String, String> addresses() {

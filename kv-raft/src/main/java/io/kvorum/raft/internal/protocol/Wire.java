@@ -292,7 +292,8 @@ public final class Wire {
         MembersProto.newBuilder()
             .setGroup(id(told.group()))
             .setSelf(told.self())
-            .setLevel(told.level());
+            .setLevel(told.level())
+            .setIncarnation(told.start());
     for (GroupMember member : told.members().values()) {
       MembersProto.Member.Builder one =
           MembersProto.Member.newBuilder()
@@ -382,7 +383,8 @@ public final class Wire {
     if (group == null) {
       throw new IOException("members of no group");
     }
-    return new PeerAnswer.Members(group, name(proto.getSelf()), proto.getLevel(), members);
+    return new PeerAnswer.Members(
+        group, name(proto.getSelf()), proto.getLevel(), members, name(proto.getIncarnation()));
   }
 
   // ---- frames --------------------------------------------------------------------------------

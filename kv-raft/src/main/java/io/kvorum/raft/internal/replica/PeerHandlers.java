@@ -56,12 +56,13 @@ record PeerHandlers(
         PeerRequest.TermProbe.class,
         (probe, sender) ->
             handshake.term(probe.asker(), replica.seat().gate().promiseTo(probe.asker())));
-    dispatcher.atOnce(
+    IdGuard ids = new IdGuard(replica.host(), replica.seat(), handshake);
+    dispatcher.onFrom(
         PeerRequest.Greeting.class,
         (greeting, sender) ->
             identities.isOutsider(greeting, sender)
-                ? handshake.answerOutsider()
-                : handshake.answer(greeting));
+                ? CompletableFuture.completedFuture(handshake.answerOutsider())
+                : ids.answer(greeting));
     dispatcher.atOnce(
         PeerRequest.Clock.class,
         (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), replica.level().allowed()));
@@ -72,7 +73,11 @@ record PeerHandlers(
         PeerRequest.AskMembers.class,
         (ask, sender) ->
             new PeerAnswer.Members(
-                server.group(), server.self(), FeatureLevel.NEWEST, membership.roster().seen()));
+                server.group(),
+                server.self(),
+                FeatureLevel.NEWEST,
+                membership.roster().seen(),
+                replica.host().directory().identity().start().toString()));
   }
 
   private static CompletableFuture<PeerAnswer> done(CompletableFuture<?> work) {

@@ -64,13 +64,18 @@ public final class Dispatcher {
     handlers.put(kind, (request, caller, granted) -> handler.apply(kind.cast(request), caller));
   }
 
+  /** Sets a handler that gets the sender, with the rights that the group grants it. */
+  public <R extends PeerRequest> void onFrom(
+      Class<R> kind, BiFunction<R, PeerIdentity, CompletableFuture<PeerAnswer>> handler) {
+    handlers.put(kind, (request, caller, granted) -> handler.apply(kind.cast(request), granted));
+  }
+
   /** Sets the handler of a request that is answered from memory. */
   public <R extends PeerRequest> void atOnce(
       Class<R> kind, BiFunction<R, PeerIdentity, PeerAnswer> handler) {
-    handlers.put(
+    onFrom(
         kind,
-        (request, caller, granted) ->
-            CompletableFuture.completedFuture(handler.apply(kind.cast(request), granted)));
+        (request, sender) -> CompletableFuture.completedFuture(handler.apply(request, sender)));
   }
 
   /** Sets the handler of a call. It must not block. */

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft.internal.replica;
+
+import io.kvorum.api.GroupMember;
+import io.kvorum.raft.internal.member.Handshake;
+import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.rpc.PeerLinks;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Answers greetings, and lets an id move to another address or directory only while the node at the
+ * old address is silent. Otherwise a second deployment with the same ids would take the places of
+ * the members, and outdate their directories. Thread-safe.
+ */
+record IdGuard(Host host, GroupSeat seat, Handshake handshake) {
+
+  private static final long SILENCE_MILLIS = 2_000;
+
+  CompletableFuture<PeerAnswer> answer(PeerRequest.Greeting greeting) {
+    String old = handshake.addressBeforeMove(greeting).orElse(null);
+    if (old == null) {
+      return CompletableFuture.completedFuture(handshake.answer(greeting));
+    }
+    // Asks the first group, because the old node may have no replica of this one. The open
+    // connection answers sooner on a busy host; a new one gets past a dead connection.
+    PeerLinks nodes = seat.port().first().links();
+    PeerLinks fresh = nodes.beyond(old);
+    fresh.speakFor(seat.port()::history);
+    return isHeld(fresh, old, greeting)
+        .whenComplete((isHeld, error) -> fresh.close())
+        .thenCombine(isHeld(nodes, greeting.asker(), greeting), Boolean::logicalOr)
+        .thenApplyAsync(
+            isHeld -> isHeld ? refusal(greeting, old) : handshake.answer(greeting),
+            host.answerers());
+  }
+
+  private CompletableFuture<Boolean> isHeld(
+      PeerLinks links, String peer, PeerRequest.Greeting greeting) {
+    return links
+        .call(peer, new PeerRequest.AskMembers(), host.scheduler(), SILENCE_MILLIS)
+        .thenApply(
+            response ->
+                response.answer().filter(told -> isAnotherHolder(told, greeting)).isPresent());
+  }
+
+  /* The old address may lead to the greeting node itself. */
+  private boolean isAnotherHolder(PeerAnswer.Members told, PeerRequest.Greeting greeting) {
+    if (!told.group().equals(seat.port().first().server().group())
+        || !told.self().equals(greeting.asker())) {
+      return false;
+    } else if (told.group().equals(seat.server().group()) && !told.start().isEmpty()) {
+      return !told.start().equals(greeting.start());
+    }
+    GroupMember holder = told.members().get(told.self());
+    return holder != null && !holder.address().equals(greeting.address());
+  }
+
+  private static PeerAnswer refusal(PeerRequest.Greeting greeting, String old) {
+    return new PeerAnswer.Refused(
+        Refusal.UNAVAILABLE,
+        "another replica with the id "
+            + greeting.asker()
+            + " runs at "
+            + old
+            + ": give each replica an id of its own, and each cluster a name of its own");
+  }
+}
