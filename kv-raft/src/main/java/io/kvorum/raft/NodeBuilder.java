@@ -402,7 +402,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   @Override
   public KvNode start() {
     NodeSettings settings = settings();
-    MemberNames.check(settings.self().id(), settings.members(), scheduler);
+    MemberNames.check(settings);
     String id = settings.self().id();
     if (Thread.currentThread().isInterrupted()) {
       throw new UnavailableException(

@@ -77,6 +77,7 @@ final class Formation {
    */
   Map<String, String> members() {
     Deadline deadline = settings.scheduler().deadline(settings.startup().timeout());
+    Deadline fresh = MemberNames.untilDnsIsFresh(settings);
     WaitingPort port = new WaitingPort(settings, this::called, this::condition);
     try (PeerLinks links =
         PeerLinks.ofClient(
@@ -88,7 +89,16 @@ final class Formation {
           settings.scheduler().deadline(Duration.ofMillis(WaitingPort.listeningMillis(settings)));
       Deadline told = settings.scheduler().deadline(TELL_EVERY);
       for (int rounds = 0; ; rounds++) {
-        Map<String, String> members = round(links, listened.hasPassed());
+        Map<String, String> members;
+        try {
+          members = round(links, listened.hasPassed());
+        } catch (Joining.SameId e) {
+          // A stale DNS record may lead to this node's predecessor, which is about to stop.
+          if (!MemberNames.isDnsName(settings.self()) || fresh.hasPassed()) {
+            throw new InvalidArgumentException(String.valueOf(e.getMessage()));
+          }
+          members = without(String.valueOf(e.getMessage()));
+        }
         if (members != null) {
           if (!members.isEmpty()) {
             LOG.info(
@@ -122,7 +132,8 @@ final class Formation {
   }
 
   /* Runs one round; null if another round is needed. */
-  private @Nullable Map<String, String> round(PeerLinks links, boolean hasListened) {
+  private @Nullable Map<String, String> round(PeerLinks links, boolean hasListened)
+      throws Joining.SameId {
     Seeds seeds = Seeds.of(settings, names);
     Set<String> addresses = new LinkedHashSet<>(seeds.addresses());
     addresses.addAll(callers);
@@ -199,17 +210,18 @@ final class Formation {
 
   /* One instance may have several addresses. */
   private void add(
-      Map<String, Map<String, String>> empty, String address, Map<String, String> facts) {
+      Map<String, Map<String, String>> empty, String address, Map<String, String> facts)
+      throws Joining.SameId {
     String id = facts.getOrDefault(ID, "");
     String itsStart = facts.getOrDefault(START, "");
     if (!settings.cluster().equals(facts.get(CLUSTER))) {
       throw Joining.ofAnotherCluster(settings, address);
     } else if (id.equals(settings.self().id()) && !itsStart.equals(start)) {
-      throw Joining.ofSameId(address, id);
+      throw new Joining.SameId(address, id);
     }
     Map<String, String> before = empty.put(id, facts);
     if (before != null && !itsStart.equals(before.get(START))) {
-      throw Joining.ofSameId(address, id);
+      throw new Joining.SameId(address, id);
     }
   }
 

@@ -45,7 +45,11 @@ final class Joining {
         Response<PeerAnswer.Members> response = askMembers(settings, address, millis);
         PeerAnswer.Members members = response.answer().orElse(null);
         if (members != null) {
-          check(settings, address, members);
+          try {
+            check(settings, address, members);
+          } catch (SameId e) {
+            throw new InvalidArgumentException(String.valueOf(e.getMessage()));
+          }
           if (members.addresses().containsKey(members.self())) {
             return members.addresses();
           }
@@ -132,16 +136,17 @@ final class Joining {
   }
 
   /** Refuses a group of another name, and a group in which this replica's id is in use. */
-  static void check(NodeSettings settings, String address, PeerAnswer.Members members) {
+  static void check(NodeSettings settings, String address, PeerAnswer.Members members)
+      throws SameId {
     if (!isOfGroup(settings, members)) {
       throw ofAnotherCluster(settings, address);
     }
     if (members.self().equals(settings.self().id())) {
-      throw ofSameId(address, members.self());
+      throw new SameId(address, members.self());
     }
     GroupMember listed = members.members().get(settings.self().id());
     if (listed != null && isHeld(settings, listed)) {
-      throw ofSameId(listed.address(), listed.id());
+      throw new SameId(listed.address(), listed.id());
     }
   }
 
@@ -164,12 +169,17 @@ final class Joining {
             + ": check join and cluster");
   }
 
-  static InvalidArgumentException ofSameId(String address, String id) {
-    return new InvalidArgumentException(
-        "the replica at "
-            + address
-            + " is called "
-            + id
-            + " too: give each replica an id of its own");
+  /** Two running nodes have one id. */
+  static final class SameId extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    SameId(String address, String id) {
+      super(
+          "the replica at "
+              + address
+              + " is called "
+              + id
+              + " too: give each replica an id of its own");
+    }
   }
 }

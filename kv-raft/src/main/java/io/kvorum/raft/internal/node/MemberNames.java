@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.node;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.runtime.Backoff;
+import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.net.InetAddress;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +33,8 @@ public final class MemberNames {
   /** A name server that is away must not keep the replica from starting. */
   private static final long PATIENCE_MILLIS = 2_000;
 
+  /* The cache of the JVM and the records of a cluster's DNS each live for 30 s by default. */
+  private static final long STALE_MILLIS = 60_000;
   private static final Logger LOG = LoggerFactory.getLogger(MemberNames.class);
 
   private static final Backoff PAUSES = Backoff.ofMillis(100, 1_000);
@@ -83,9 +87,7 @@ public final class MemberNames {
   }
 
   static Optional<String> loopbackByName(Member bound, InetAddress address) {
-    boolean isMeant =
-        bound.host().toLowerCase(Locale.ROOT).matches("(.*\\.)?localhost\\.?|[0-9.]+|.*:.*");
-    return isMeant || !address.isLoopbackAddress()
+    return !isDnsName(bound) || !address.isLoopbackAddress()
         ? Optional.empty()
         : Optional.of(
             "the name "
@@ -123,13 +125,62 @@ public final class MemberNames {
    *
    * @throws InvalidArgumentException naming both
    */
-  public static void check(String self, List<Member> members, Scheduler scheduler) {
-    check(self, members, InetAddress::getAllByName, scheduler);
+  public static void check(NodeSettings settings) {
+    check(
+        settings.self().id(),
+        settings.members(),
+        InetAddress::getAllByName,
+        untilDnsIsFresh(settings),
+        settings.scheduler());
   }
 
-  static void check(String self, List<Member> members, Names names, Scheduler scheduler) {
+  /** Until when a start waits if stale DNS records could explain a conflict. */
+  static Deadline untilDnsIsFresh(NodeSettings settings) {
+    return settings.scheduler().deadline(settings.startup().timeout()).atMost(STALE_MILLIS);
+  }
+
+  /** Whether a host is reached by a DNS record, which may outlive the host's address. */
+  static boolean isDnsName(Member member) {
+    return !member.host().toLowerCase(Locale.ROOT).matches("(.*\\.)?localhost\\.?|[0-9.]+|.*:.*");
+  }
+
+  static void check(
+      String self, List<Member> members, Names names, Deadline fresh, Scheduler scheduler) {
+    for (int tries = 0; ; tries++) {
+      Clash clash = findClash(self, members, names, scheduler);
+      if (clash == null) {
+        return;
+      } else if (!isDnsName(clash.one()) || !isDnsName(clash.other()) || fresh.hasPassed()) {
+        throw new InvalidArgumentException(clash + "; give each a port or a machine of its own");
+      } else if (tries == 0) {
+        LOG.warn("{}: {}; waiting for DNS to change", self, clash);
+      }
+      scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while DNS was waited for");
+    }
+  }
+
+  private record Clash(Member one, Member other, InetAddress address) {
+    @Override
+    public String toString() {
+      return "peers "
+          + one.id()
+          + " at "
+          + one.address()
+          + " and "
+          + other.id()
+          + " at "
+          + other.address()
+          + " have the same address "
+          + address.getHostAddress()
+          + ":"
+          + other.port();
+    }
+  }
+
+  private static @Nullable Clash findClash(
+      String self, List<Member> members, Names names, Scheduler scheduler) {
     if (members.size() == 1) {
-      return; // no other member looks it up
+      return null; // no other member looks it up
     }
     List<CompletableFuture<InetAddress[]>> found = new ArrayList<>();
     for (Member member : members) {
@@ -142,23 +193,11 @@ public final class MemberNames {
       for (InetAddress address : await(found.get(i), deadline, scheduler)) {
         Member owner = owners.putIfAbsent(new InetSocketAddress(address, member.port()), member);
         if (owner != null && !owner.equals(member)) {
-          throw new InvalidArgumentException(
-              "peers "
-                  + owner.id()
-                  + " at "
-                  + owner.address()
-                  + " and "
-                  + member.id()
-                  + " at "
-                  + member.address()
-                  + " have the same address "
-                  + address.getHostAddress()
-                  + ":"
-                  + member.port()
-                  + "; give each a port or a machine of its own");
+          return new Clash(owner, member, address);
         }
       }
     }
+    return null;
   }
 
   private static CompletableFuture<InetAddress[]> lookUp(

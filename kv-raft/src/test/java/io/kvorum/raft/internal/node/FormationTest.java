@@ -166,6 +166,26 @@ class FormationTest {
   }
 
   @Test
+  void aNodeWithAHostNameWaitsForItsPredecessorToStop() throws IOException {
+    String old = address();
+    String absent = address();
+    var unused = threads.submit(() -> form(instance("a", old, absent)));
+    assertThatThrownBy(() -> form(instance("a", address(), old))).hasMessageContaining("its own");
+    NodeSettings named = BuiltSettings.of(instance("a", "pod.test:7101", old).bind(address()));
+    AtomicInteger rounds = new AtomicInteger();
+    MemberNames.Names counting =
+        host -> {
+          rounds.addAndGet(host.equals("127.0.0.1") ? 1 : 0);
+          return lookUp(host);
+        };
+
+    var waiting = threads.submit(() -> new Formation(named, counting).members());
+
+    await().atMost(PATIENCE).until(() -> rounds.get() >= 3 || waiting.isDone());
+    assertThat(waiting).isNotDone();
+  }
+
+  @Test
   void aNameStandsForItsAddressesAndAnUnknownOneStays() {
     NodeSettings settings =
         BuiltSettings.of(instance("a", "127.0.0.1:7101", "many.test:7101,late.test:7101"));

@@ -9,8 +9,10 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +27,23 @@ class MemberNamesTest {
     assertThatThrownBy(() -> check("n1=a:7201,n2=b:7202,n3=c:7202"))
         .isInstanceOf(InvalidArgumentException.class)
         .hasMessageContainingAll("n2 at b:7202", "n3 at c:7202", "10.0.0.2:7202");
+  }
+
+  @Test
+  void aStaleRecordIsWaitedOut() {
+    AtomicInteger lookups = new AtomicInteger();
+    MemberNames.check(
+        "n1",
+        List.copyOf(Member.group("n1=a:7201,n2=b:7201").values()),
+        host -> {
+          boolean hasChanged = host.equals("b") && lookups.incrementAndGet() > 1;
+          byte[] address = {10, 0, 0, (byte) (hasChanged ? 2 : 1)};
+          return new InetAddress[] {InetAddress.getByAddress(address)};
+        },
+        Scheduler.SYSTEM.deadline(Duration.ofMinutes(2)),
+        Scheduler.SYSTEM);
+
+    assertThat(lookups).hasValue(2);
   }
 
   @ParameterizedTest
@@ -71,6 +90,7 @@ class MemberNamesTest {
           }
           return new InetAddress[] {InetAddress.getByAddress(address)};
         },
+        Scheduler.SYSTEM.passed(),
         Scheduler.SYSTEM);
   }
 }
