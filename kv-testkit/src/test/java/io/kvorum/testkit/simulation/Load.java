@@ -61,7 +61,7 @@ final class Load {
     this.kernel = kernel;
     this.callers = callers;
     random = new Random(kernel.random().nextLong());
-    meanGapNanos = oneOf(40, 100, 250) * MILLI;
+    meanGapNanos = oneOf(60, 150, 300, 300) * MILLI;
     shortTimeoutPercent = oneOf(0, 5, 30);
     Tallies tallies = new Tallies(this);
     add(new Registers(this, "a/"), oneOf(1, 4, 12));
@@ -195,10 +195,12 @@ final class Load {
       return;
     }
     Workload workload = mix.get(random.nextInt(mix.size()));
-    int kind = random.nextInt(100);
+    // Crowds are costly, and only a quiet stretch judges what they leave behind.
+    boolean isQuiet = isQuietSince(kernel.nanos());
+    int kind = random.nextInt(isQuiet ? 30 : 200);
     if (kind == 0 && workload.isBrief()) {
       visit(workload);
-    } else if (kind < 3 && workload.isBrief()) {
+    } else if (kind < 5 && workload.isBrief()) {
       kernel.count("load: crowds");
       for (int i = 2 + random.nextInt(5); i > 0; i--) {
         act(workload, 1 + random.nextInt(5));

@@ -16,6 +16,7 @@ import io.kvorum.testkit.simulation.Callers.Caller;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +83,7 @@ final class Session {
         isShort ? 1 + load.random.nextInt(load.oneOf(5, 30, 500)) : LONG_TIMEOUT.toMillis();
     long began = load.kernel.nanos();
     long paused = caller.process.pausedNanos();
+    Future<?> alarm = isQuietSince(began) ? failIfSlow(name, began) : null;
     RuntimeException failure = null;
     try {
       return guarded(name, () -> call.apply(caller.kv.withTimeout(Duration.ofMillis(millis))));
@@ -89,9 +91,29 @@ final class Session {
       failure = e;
       throw e;
     } finally {
+      if (alarm != null) {
+        alarm.cancel(false);
+      }
       long took = load.kernel.nanos() - began - (caller.process.pausedNanos() - paused);
       judge(name, began, took, millis, failure);
     }
+  }
+
+  /** The quiet stretch may be over before the call is. */
+  private Future<?> failIfSlow(String name, long began) {
+    return caller.process.after(
+        QUIET_CALL_NANOS,
+        () -> {
+          if (isQuietSince(began)) {
+            throw new AssertionError(
+                name()
+                    + ": "
+                    + name
+                    + " has waited for "
+                    + Duration.ofNanos(QUIET_CALL_NANOS)
+                    + ", although there was no fault");
+          }
+        });
   }
 
   /** As {@link #call}, for a call that returns a future. */
@@ -148,7 +170,7 @@ final class Session {
     String broken = null;
     if (took > timeoutMillis * MILLI + GRACE_NANOS && !caller.hasCrashed) {
       broken = "long after its timeout";
-    } else if (isQuietSince(began) && (isUnserved || took > QUIET_CALL_NANOS)) {
+    } else if (isQuietSince(began) && isUnserved) {
       broken = "although there was no fault";
     }
     if (ALL_CALLS || broken != null || (isUnserved && took > QUIET_CALL_NANOS)) {

@@ -67,7 +67,7 @@ public final class SimulationJvm {
   }
 
   /** Below this number of seeds, the JVM's second compiler costs more than it gains. */
-  private static final int SEEDS_FOR_OPTIMISING = 300;
+  private static final int SEEDS_FOR_OPTIMISING = 50;
 
   private static final List<String> OPTIONS =
       List.of(
