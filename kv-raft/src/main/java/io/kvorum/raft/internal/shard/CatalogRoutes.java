@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -231,7 +232,10 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
               CompletableFuture<RouteTable> passed = new CompletableFuture<>();
               return shards.scheduler().after(pause, () -> passed.complete(table)) == null
                   ? late(why)
-                  : passed;
+                  : shards // a scheduler that closes drops the pause, but not a timeout
+                      .scheduler()
+                      .completeOnTimeout(
+                          passed, table, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
             });
   }
 

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 final class RetriedRounds<T> {
 
   private static final Backoff BACKOFF = Backoff.ofMillis(5, 200);
+  private static final long GRACE_MILLIS = 100;
 
   private final Supplier<CompletableFuture<T>> round;
   private final Scheduler scheduler;
@@ -54,9 +55,20 @@ final class RetriedRounds<T> {
                   } else if (!scheduler.retry(
                       BACKOFF, retries, deadline, () -> attempt(retries + 1))) {
                     found.completeExceptionally(late(CompletionCause.of(error)));
+                  } else if (retries == 0) {
+                    endAfterDeadline(CompletionCause.of(error));
                   }
                   return null;
                 });
+  }
+
+  /* A scheduler that closes drops the next attempt, but not a timeout. */
+  private void endAfterDeadline(Throwable why) {
+    long millis = deadline.remainingMillis() + GRACE_MILLIS;
+    CompletableFuture<Boolean> unused =
+        scheduler
+            .orTimeout(found.copy(), millis, TimeUnit.MILLISECONDS)
+            .handle((answer, error) -> error != null && found.completeExceptionally(late(why)));
   }
 
   private static UnavailableException late(Throwable why) {
