@@ -32,6 +32,8 @@
         <exclusion><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <!-- For kvorum.backup.folder=s3://... -->
+    <dependency><groupId>io.kvorum</groupId><artifactId>kv-s3</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><optional>true</optional></dependency>

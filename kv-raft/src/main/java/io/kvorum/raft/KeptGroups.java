@@ -71,6 +71,11 @@ final class KeptGroups implements GroupsArchiver.Groups {
   }
 
   @Override
+  public boolean hasFurtherGroups() {
+    return !sharding.knownGroups().isEmpty();
+  }
+
+  @Override
   public Set<String> hosted() {
     return hosted;
   }

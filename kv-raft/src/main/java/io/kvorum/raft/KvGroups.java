@@ -20,7 +20,9 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.wire.Request;
+import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.GroupsBackup;
+import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.backup.GroupsArchiver;
 import io.kvorum.raft.internal.backup.Restore;
@@ -54,6 +56,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The groups that a node hosts beside its first one. They share its port, its threads and its disk
@@ -91,6 +95,7 @@ public final class KvGroups {
   private final Object restoring = new Object(); // taken before a change of the replicas
   private final Map<String, KvGroup> handles = new ConcurrentHashMap<>();
   private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
+  private final Set<BackupKeeper> keepers = ConcurrentHashMap.newKeySet();
 
   KvGroups(Host host, Replicas replicas) {
     this.host = host;
@@ -574,6 +579,43 @@ public final class KvGroups {
     return kept;
   }
 
+  /** See {@link KvNode#keepClusterBackups}. */
+  ClusterBackup keepClusterBackups(
+      Path folder, Duration every, BackupKeeper.@Nullable Retention retention) {
+    ArgumentChecks.notNull(folder, "folder");
+    first.state().serving().check();
+    BackupKeeper keeper =
+        new BackupKeeper(
+            host.id(),
+            firstAdmin.backups(),
+            this::kept,
+            folder,
+            every,
+            retention,
+            host.scheduler());
+    keepers.removeIf(BackupKeeper::isClosed);
+    keepers.add(keeper);
+    keeper.start();
+    return keeper;
+  }
+
+  /**
+   * The folder of backups that an operator has named. The node has keys only for its own bucket.
+   */
+  Path backupFolder(String name) {
+    if (!name.startsWith("s3:")) {
+      return Path.of(name);
+    }
+    return keepers.stream()
+        .map(BackupKeeper::folder)
+        .filter(folder -> name.matches(Pattern.quote(folder.toString()) + "/?"))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new InvalidArgumentException(
+                    "a node reads only the bucket in which it keeps the backups of its cluster"));
+  }
+
   /** The groups as a new backup sees them. */
   KeptGroups kept() {
     return new KeptGroups(
@@ -586,6 +628,7 @@ public final class KvGroups {
 
   /** Ends the background work. */
   void close() {
+    keepers.forEach(ClusterBackup::close);
     keptBackups.forEach(GroupsBackup::close);
     sharding.close();
     reconciler.close();

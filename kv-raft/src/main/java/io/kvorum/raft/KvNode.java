@@ -12,7 +12,9 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
+import io.kvorum.raft.internal.backup.BackupKeeper;
 import io.kvorum.raft.internal.hosting.NodeLifecycle;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -299,6 +301,28 @@ public final class KvNode implements AutoCloseable {
    */
   public ContinuousBackup keepBackups(Path folder, Duration every) {
     return first().keepBackups(folder, every);
+  }
+
+  /**
+   * Lets the cluster keep every commit of its store in a folder that all nodes reach, such as a
+   * bucket. Call it on every node, at each start. One node then does the work of {@link
+   * #keepBackups}, or of {@link KvGroups#keepBackups} once there are routes, and another node takes
+   * over when that one is lost. Every node reports the folder's {@link #backupAge}. This returns at
+   * once, and the node's part ends when the node or the result is closed.
+   *
+   * @param every time between two full backups, 1 minute or more
+   */
+  public ClusterBackup keepClusterBackups(Path folder, Duration every) {
+    return groups().keepClusterBackups(folder, every, null);
+  }
+
+  /**
+   * As {@link #keepClusterBackups(Path, Duration)}, and prunes the folder from time to time, with
+   * the limits of {@link io.kvorum.raft.backup.BackupFolder#prune}.
+   */
+  public ClusterBackup keepClusterBackups(
+      Path folder, Duration every, int keep, Duration olderThan) {
+    return groups().keepClusterBackups(folder, every, new BackupKeeper.Retention(keep, olderThan));
   }
 
   /**

@@ -16,7 +16,6 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.service.Dispatcher;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.Executor;
@@ -132,7 +131,7 @@ final class RouteCalls {
       case CREATE -> groups.cluster().createGroup(step.getGroup(), timeout);
       case RETIRE -> groups.retire(step.getGroup(), timeout);
       case RESTORE -> {
-        Commit last = groups.restore(step.getGroup(), Path.of(step.getRestore()));
+        Commit last = groups.restore(step.getGroup(), groups.backupFolder(step.getRestore()));
         return ResultProto.newBuilder().setTimestamp(last.timestamp());
       }
       case JOIN -> {

@@ -92,7 +92,6 @@ public final class S3Folder implements AutoCloseable {
 
     // For tests.
 
-    Scheduler scheduler = Scheduler.SYSTEM;
     List<ExecutionInterceptor> interceptors = List.of();
 
     private Builder(String bucket, String prefix) {
@@ -150,7 +149,7 @@ public final class S3Folder implements AutoCloseable {
      * @throws InvalidArgumentException if no region is named or found
      */
     public S3Folder open() {
-      BucketFileSystem files = new BucketFileSystem(new Bucket(client(), bucket), scheduler);
+      BucketFileSystem files = new BucketFileSystem(new Bucket(client(), bucket), Scheduler.SYSTEM);
       return new S3Folder(BucketPath.parse(files, "/" + prefix));
     }
 

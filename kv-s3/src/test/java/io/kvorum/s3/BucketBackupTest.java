@@ -8,17 +8,23 @@ import static org.awaitility.Awaitility.await;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValue;
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.MvccStore;
+import io.kvorum.api.Routes;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreLockedException;
 import io.kvorum.api.UnavailableException;
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.BackupFolder;
 import io.kvorum.raft.backup.BackupReport;
+import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.BackupStorage;
+import io.kvorum.testkit.LocalCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,9 +33,13 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -40,12 +50,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups in the bucket of a real server. */
 @Tag("slow")
 @Timeout(400)
+@Execution(ExecutionMode.CONCURRENT) // they mostly wait for the next round of an archiver
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class BucketBackupTest {
 
@@ -131,10 +144,14 @@ class BucketBackupTest {
         unused = node.kv().putStream(LARGE, new ByteArrayInputStream(large(1)));
         middle = kept(backup, node.kv().put(KEY, bytes("middle")));
         backup.close();
-        backup = node.keepBackups(folder, DAY);
-        unused = kept(backup, node.kv().put(KEY, bytes("later")));
+        unused = node.kv().put(KEY, bytes("later"));
         second = node.backup(folder);
+        backup = node.keepBackups(folder, DAY);
         last = kept(backup, node.kv().put(KEY, bytes("last")));
+        LogPosition at = second.last().position();
+        assertThat(server().keys("moments/log/"))
+            .as("a file begins at a backup that the log passes")
+            .contains("moments/log/log-" + at.term() + "_" + at.index());
         assertThat(backup.problem()).isEmpty();
       }
       List<String> tables =
@@ -233,15 +250,17 @@ class BucketBackupTest {
   /** The first writer stalls with a request on its way, and a second one takes its place. */
   @ParameterizedTest
   @ValueSource(strings = {"/END", "/log/log-"})
-  void aDelayedWriteOfTheOldWriterReplacesNothing(String delayed, @TempDir Path dir) {
+  void aDelayedWriteOfTheOldWriterReplacesNothing(String delayed, @TempDir Path dir)
+      throws IOException {
     String prefix = "delayed" + delayed.length();
     Requests ofOld = new Requests();
     Requests ofNew = new Requests();
     try (S3Folder old = ofOld.open(server().folder(prefix));
         S3Folder next = ofNew.open(server().folder(prefix));
         KvNode node = open(dir)) {
+      Commit one = node.kv().put(KEY, bytes("one"));
       ContinuousBackup stalled = node.keepBackups(old.path(), DAY);
-      Commit unused = kept(stalled, node.kv().put(KEY, bytes("one")));
+      Commit unused = kept(stalled, one);
       Commit first = BackupFolder.list(old.path()).get(0).last();
       Requests.Delay delay = ofOld.delayNextWrite(key -> key.contains(delayed));
       unused = node.kv().put(KEY, bytes("two"));
@@ -253,11 +272,13 @@ class BucketBackupTest {
       Commit last = kept(successor, node.kv().put(KEY, bytes("four")));
       delay.end().complete(null);
       until(() -> stalled.problem().isPresent());
+
       stalled.close();
       assertThat(successor.problem()).isEmpty();
       successor.close();
 
       assertThat(BackupFolder.list(next.path())).as("after the late %s", key).hasSize(1);
+      assertThat(notedEnd(next.path())).isGreaterThanOrEqualTo(last.timestamp());
       assertRestores(next.path(), first, last);
     }
   }
@@ -289,6 +310,106 @@ class BucketBackupTest {
       }
       assertThat(Files.readString(next.path().resolve("END"))).isEqualTo("old");
       first.lock(old.path()).close();
+    }
+  }
+
+  @Test
+  void anotherNodeTakesOverWhenTheKeeperIsLost(@TempDir Path dir) {
+    Map<String, Requests> requests = new TreeMap<>();
+    Map<String, ClusterBackup> backups = new TreeMap<>();
+    List<S3Folder> folders = new ArrayList<>();
+    try (S3Folder bucket = server().folder("cluster").open();
+        LocalCluster cluster = LocalCluster.start(dir.resolve("nodes"), 3)) {
+      Path folder = bucket.path();
+      for (String id : cluster.ids()) {
+        Requests own = new Requests();
+        S3Folder ofNode = own.open(server().folder("cluster"));
+        requests.put(id, own);
+        folders.add(ofNode);
+        backups.put(id, cluster.node(id).keepClusterBackups(ofNode.path(), DAY));
+      }
+      awaitKept(folder, cluster.awaitKv().put(KEY, bytes("one")));
+      Commit first = BackupFolder.list(folder).get(0).last();
+      List<String> keepers =
+          backups.keySet().stream()
+              .filter(id -> Objects.requireNonNull(backups.get(id)).isKeeper())
+              .toList();
+      assertThat(keepers).hasSize(1);
+
+      Objects.requireNonNull(requests.remove(keepers.get(0))).isCut = true;
+      cluster.stop(keepers.get(0));
+      backups.remove(keepers.get(0));
+      Commit unused = cluster.awaitKv().put(KEY, bytes("without a keeper"));
+      server().put("cluster/log/LOCK", bytes("free\n")); // as the end of their terms would
+      server().put("cluster/keeper/LOCK", bytes("free\n"));
+      Commit last = cluster.awaitKv().put(KEY, bytes("two"));
+      awaitKept(folder, last);
+      Instant restorable = Instant.now();
+      assertThat(backups.values()).filteredOn(ClusterBackup::isKeeper).hasSize(1);
+      assertThat(BackupFolder.list(folder)).hasSize(1);
+      assertRestores(folder, first, last);
+      for (KvNode node : cluster.running()) {
+        until(() -> Instant.now().minus(node.backupAge().orElseThrow()).isAfter(restorable));
+      }
+
+      requests.forEach(
+          (id, own) -> own.isCut = !Objects.requireNonNull(backups.get(id)).isKeeper());
+      until(
+          () ->
+              backups.values().stream()
+                  .anyMatch(one -> !one.isKeeper() && one.problem().isPresent()));
+    } finally {
+      folders.forEach(S3Folder::close);
+    }
+  }
+
+  private static void awaitKept(Path folder, Commit commit) {
+    until(() -> Files.exists(folder.resolve("END")) && notedEnd(folder) >= commit.timestamp());
+  }
+
+  private static long notedEnd(Path folder) throws IOException {
+    List<String> lines = Files.readAllLines(folder.resolve("END"));
+    return Long.parseLong(lines.get(lines.size() - 2).split(" ", -1)[4]);
+  }
+
+  @Test
+  void aStoreThatIsSpreadGoesOnInItsFolder(@TempDir Path dir) {
+    try (S3Folder bucket = server().folder("spread").open()) {
+      Path folder = bucket.path();
+      Commit before;
+      try (LocalCluster cluster = LocalCluster.start(dir.resolve("node"), 1)) {
+        KvNode node = cluster.awaitLeader();
+        Commit unused = node.kv().put(KEY, bytes("first"));
+        Backup old = node.backup(folder);
+        Commit second = node.kv().put(KEY, bytes("second"));
+        ClusterBackup backup = node.keepClusterBackups(folder, DAY, 1, Duration.ZERO);
+        awaitKept(folder, second);
+        before = node.kv().put(KEY, bytes("in one group"));
+        awaitKept(folder, before);
+        until(() -> server().keys(old.path().toUri().getPath().substring(1) + "/").isEmpty());
+        assertThat(BackupFolder.list(folder)).hasSize(1);
+
+        String leader = node.groups().add("b", cluster.group()).awaitLeader(PATIENCE);
+        assertThat(leader).isEqualTo(node.id());
+        node.groups().route(Routes.all(KvGroups.FIRST));
+        node.groups().move(KeyRange.prefix(KEY), "b", PATIENCE);
+        unused = node.kv().put(KEY, bytes("moved"));
+        until(() -> Files.exists(folder.resolve("NEWEST")));
+        backup.close();
+        until(() -> !backup.isKeeper());
+        Instant unusedMoment = node.groups().backup(folder); // the next one would take a minute
+        assertThat(node.groups().get("b").backupAge()).isPresent();
+      }
+      assertThat(restore(folder, before.timestamp(), dir.resolve("before"))).isEqualTo(before);
+      assertRestores(folder, before, before);
+      assertThat(BackupFolder.prune(folder, 1, DAY)).isEmpty();
+      assertThat(BackupFolder.prune(folder, 1, Duration.ZERO)).isNotEmpty();
+      assertThat(server().keys("spread/checkpoint-")).isEmpty();
+
+      Commit unused = restore(folder, MvccStore.LATEST, dir.resolve("after"));
+      try (KvNode node = open(dir.resolve("after"))) {
+        assertThat(node.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(bytes("moved"));
+      }
     }
   }
 

@@ -66,8 +66,16 @@ public class KvorumAutoConfiguration {
     KvNode.Builder builder = KvNode.builder();
     properties.describe(builder, binding.values());
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+    BackupSettings backups = new BackupSettings(binding.values());
+    last.set(backups::close);
     KvNode node = builder.start();
-    last.set(node::close);
+    last.set(
+        () -> {
+          try (backups) {
+            node.close();
+          }
+        });
+    backups.start(node);
     return node;
   }
 

@@ -108,7 +108,7 @@ public final class GroupsCommand {
       @Parameters(paramLabel = "GROUP", description = "its name") String group,
       @Parameters(
               paramLabel = "BACKUP",
-              description = "a folder of backups on the host of that node")
+              description = "a folder of backups on the host of that node, or its s3:// folder")
           String backup,
       @Mixin MemberOptions nodes) {
     return with(

@@ -95,13 +95,17 @@ public final class BackupSource implements LogSource {
     this.ticker = ticker;
   }
 
+  boolean isSpread() {
+    return isSpread.getAsBoolean();
+  }
+
   /**
    * Checks a backup of this group alone.
    *
    * @throws InvalidArgumentException if it would lack keys of {@code node.kv()}
    */
   public void checkAlone() {
-    if (isSpread.getAsBoolean()) {
+    if (isSpread()) {
       throw new InvalidArgumentException(
           "the first group has routes, so a backup of it alone would lack keys; back up all groups"
               + " into a new folder, with groups().backup, groups().keepBackups or kv backup --sharded");

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.InvalidArgumentException;
@@ -86,6 +87,17 @@ public final class Backups implements Archivable, AutoCloseable {
     return keep(folder, every, source::checkAlone, this::restores);
   }
 
+  /** As {@link #keep(Path, Duration)}, for a keeper, which goes on with all groups by itself. */
+  LogArchiver keepUntilSpread(Path folder, Duration every) {
+    Runnable check =
+        () -> {
+          if (source.isSpread()) {
+            throw new CancelledException("the store has got routes");
+          }
+        };
+    return keep(folder, every, check, this::restores);
+  }
+
   @Override
   public LogArchiver archive(Path folder, Duration every) {
     return keep(folder, every, () -> {}, time -> {}); // only a moment of all groups restores
@@ -108,6 +120,10 @@ public final class Backups implements Archivable, AutoCloseable {
     open.add(kept);
     kept.start();
     return kept;
+  }
+
+  BackupSource source() {
+    return source;
   }
 
   /** See {@link io.kvorum.raft.KvNode#backupAge}. */

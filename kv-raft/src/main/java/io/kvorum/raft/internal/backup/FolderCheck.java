@@ -31,7 +31,8 @@ final class FolderCheck {
   BackupReport run(Path dir) throws IOException {
     List<Span> spans;
     if (Moment.areIn(dir)) {
-      spans = allGroups(dir);
+      spans = new ArrayList<>(Moments.hasEarlierBackups(dir) ? group(dir) : List.of());
+      spans.addAll(allGroups(dir));
     } else if (BackupNote.isBackup(dir)) {
       spans = single(dir);
     } else {

@@ -27,12 +27,17 @@ final class FolderOwner {
    * @throws InvalidArgumentException naming the folder
    */
   static void checkKind(Path folder, boolean ofAll) {
-    if (Files.exists(folder.resolve("IDENTITY"))) {
-      throw refusal(folder, "is a replica's data directory");
-    } else if (!ofAll && Moment.areIn(folder)) {
+    checkNoDataDirectory(folder);
+    if (!ofAll && Moment.areIn(folder)) {
       throw refusal(folder, "holds backups of all groups of a store");
     } else if (ofAll && !Moment.areIn(folder) && Folders.holdsBackups(folder)) {
       throw refusal(folder, "holds backups of one group");
+    }
+  }
+
+  static void checkNoDataDirectory(Path folder) {
+    if (Files.exists(folder.resolve("IDENTITY"))) {
+      throw refusal(folder, "is a replica's data directory");
     }
   }
 

@@ -47,7 +47,9 @@ public final class Folders {
     ArgumentChecks.notNull(folder, "folder");
     try {
       List<Backup> backups = new ArrayList<>();
-      for (Path group : Moment.areIn(folder) ? Moments.folders(folder) : List.of(folder)) {
+      List<Path> groups = new ArrayList<>(List.of(folder));
+      groups.addAll(Moment.areIn(folder) ? Moments.folders(folder) : List.of());
+      for (Path group : groups) {
         new RestorePlan(group).backups().forEach(note -> backups.add(note.backup()));
       }
       return backups;
@@ -74,12 +76,8 @@ public final class Folders {
 
   public static List<Path> prune(Path folder, int keep, Duration olderThan, Ticker ticker) {
     ArgumentChecks.notNull(folder, "folder");
-    ArgumentChecks.notNull(olderThan, "olderThan");
-    if (keep < 1) {
-      throw new InvalidArgumentException("keep is " + keep + ", it must be 1 or more");
-    } else if (olderThan.isNegative()) {
-      throw new InvalidArgumentException("olderThan is " + olderThan + ", it must not be negative");
-    } else if (!holdsBackups(folder) || BackupNote.isBackup(folder)) {
+    checkLimits(keep, olderThan);
+    if (!holdsBackups(folder) || BackupNote.isBackup(folder)) {
       throw new InvalidArgumentException(folder + " is no folder of backups");
     }
     long since =
@@ -92,6 +90,15 @@ public final class Folders {
           : Pruning.ofGroup(folder, keep, since, ticker);
     } catch (IOException e) {
       throw new KvException(folder + " was not pruned to the end: " + DiskError.reason(e), e);
+    }
+  }
+
+  static void checkLimits(int keep, Duration olderThan) {
+    ArgumentChecks.notNull(olderThan, "olderThan");
+    if (keep < 1) {
+      throw new InvalidArgumentException("keep is " + keep + ", it must be 1 or more");
+    } else if (olderThan.isNegative()) {
+      throw new InvalidArgumentException("olderThan is " + olderThan + ", it must not be negative");
     }
   }
 

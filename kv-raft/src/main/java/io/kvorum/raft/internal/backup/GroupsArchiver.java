@@ -47,6 +47,11 @@ public final class GroupsArchiver extends GroupsBackup {
      */
     Map<String, Archivable> sources();
 
+    /** Whether this process knows of routes to further groups. Never blocks. */
+    default boolean hasFurtherGroups() {
+      return true;
+    }
+
     /** The names of all further groups that have a replica here, with routes or without. */
     Set<String> hosted();
 
@@ -118,6 +123,15 @@ public final class GroupsArchiver extends GroupsBackup {
     FolderOwner.checkKindOnDisk(folder, true);
     groups.first().expect();
     GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, whenClosed, scheduler);
+    backup.thread.start();
+    return backup;
+  }
+
+  /** As {@link #keep}, in a folder that the caller has checked. */
+  static GroupsArchiver ofKeeper(
+      String node, Groups groups, Path folder, Duration every, Scheduler scheduler) {
+    GroupsArchiver backup = new GroupsArchiver(node, groups, folder, every, one -> {}, scheduler);
+    backup.isKindChecked = true;
     backup.thread.start();
     return backup;
   }

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.Cancellation;
+import io.kvorum.api.CancelledException;
 import io.kvorum.api.Commit;
 import io.kvorum.api.DiskError;
 import io.kvorum.api.KvException;
@@ -344,7 +345,7 @@ public final class LogArchiver extends ContinuousBackup {
   }
 
   private void tell(Exception e) {
-    if (problem == null) {
+    if (problem == null && !(e instanceof CancelledException)) {
       LOG.warn("{}: commits are not kept in {}: {}", replica, folder, DiskError.reason(e));
     }
     problem =

@@ -2,7 +2,9 @@
 package io.kvorum.raft.internal.backup;
 
 import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.api.MvccStore;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.interpret.LogTime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,6 +50,17 @@ public record Moment(long ts, long firstTs, SortedSet<String> groups) {
    */
   public static Moment newest(Path folder, long upTo) throws IOException {
     return new Moments(folder).newest(upTo);
+  }
+
+  /** Whether a restore to a timestamp takes all groups, and not backups from before the routes. */
+  public static boolean restoresAll(Path folder, long upTo) throws IOException {
+    if (!areIn(folder)) {
+      return false;
+    } else if (upTo == MvccStore.LATEST || !Moments.hasEarlierBackups(folder)) {
+      return true;
+    }
+    return LogRun.file(folder).read(LogRun::decode).stream()
+        .noneMatch(run -> LogTime.millisOf(upTo) <= LogTime.millisOf(run.end().timestamp()));
   }
 
   /** The timestamp of each group, by its folder of backups. */

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.StoreCorruptException;
+import io.kvorum.fsm.checkpoint.CheckpointExport;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.store.DurableFiles;
 import java.io.IOException;
@@ -97,12 +98,22 @@ final class Moments {
     return new NoteFile(folder.resolve("NEWEST"), "kvorum-newest 1");
   }
 
+  /** The timestamp of the last moment that was noted; 0 if there is none. */
+  static long newestTimestamp(Path folder) throws IOException {
+    return note(folder).read(Newest::decode).stream().mapToLong(Newest::ts).max().orElse(0);
+  }
+
   /** The folders of backups of the groups, as far as they are there. */
   static List<Path> folders(Path folder) throws IOException {
     return Stream.concat(
             Stream.of(Moment.ofFirst(folder)), DurableFiles.list(folder.resolve("groups")).stream())
         .filter(Files::isDirectory)
         .toList();
+  }
+
+  /** Whether a folder of all groups has backups from the time before its store had routes. */
+  static boolean hasEarlierBackups(Path folder) throws IOException {
+    return !CheckpointExport.copies(folder).isEmpty();
   }
 
   /** The sound ones, the oldest first. */

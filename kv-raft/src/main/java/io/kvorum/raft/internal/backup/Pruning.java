@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -48,6 +49,13 @@ final class Pruning {
               .min()
               .ifPresent(ts -> oldest.put(group, Math.min(ts, needed.getOrDefault(group, ts))));
     }
+    RestorePlan first = new RestorePlan(Moment.ofFirst(folder));
+    if (Moments.hasEarlierBackups(folder)
+        && moments.all().get(0).ts() <= since
+        && first.backups().size() >= keep
+        && areSound(folder, moments.newest(since))) {
+      deleted.addAll(deleteEarlier(folder, ticker));
+    }
     Moments.retain(
         folder,
         moment ->
@@ -55,6 +63,30 @@ final class Pruning {
                 .allMatch(group -> group.getValue() >= oldest.getOrDefault(group.getKey(), 0L)),
         ticker);
     return deleted;
+  }
+
+  private static boolean areSound(Path folder, Moment moment) throws IOException {
+    for (Map.Entry<Path, Long> group : moment.timestamps(folder).entrySet()) {
+      if (new RestorePlan(group.getKey()).base(group.getValue(), BackupNote::verify).isEmpty()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /* The backups from the time before the store had routes. END goes first: it offers them. */
+  private static List<Path> deleteEarlier(Path folder, Ticker ticker) throws IOException {
+    try (BackupStorage.Lock lock = Folders.awaitLock(folder, ticker)) {
+      BackupStorage storage = BackupStorage.of(folder);
+      storage.delete(LogRun.file(folder).path());
+      storage.delete(LogFile.directory(folder));
+      List<Path> backups = CheckpointExport.copies(folder);
+      for (Path backup : backups) {
+        storage.retire(backup);
+      }
+      storage.deleteUnfinished(folder);
+      return backups;
+    }
   }
 
   /**
@@ -69,11 +101,21 @@ final class Pruning {
       int first =
           Math.min(
               backups.size() - keep, plan.base(since, any -> {}).map(backups::indexOf).orElse(-1));
+      if (first == 0 && !hasOlderFiles(plan, backups.get(0))) {
+        return List.of(); // spares reading a whole backup
+      }
       while (first >= 0 && !plan.passes(backups.get(first), BackupNote::verify)) {
         first--;
       }
       return first < 0 ? List.of() : deleteBefore(plan, backups.subList(first, backups.size()));
     }
+  }
+
+  private static boolean hasOlderFiles(RestorePlan plan, BackupNote oldest) {
+    return !plan.damaged().isEmpty()
+        || plan.files().stream()
+            .filter(file -> Positions.ORDER.compare(file.begin(), oldest.position()) < 0)
+            .anyMatch(file -> !plan.fileAfter(oldest.position()).equals(Optional.of(file)));
   }
 
   private static List<Path> deleteBefore(RestorePlan plan, List<BackupNote> kept)

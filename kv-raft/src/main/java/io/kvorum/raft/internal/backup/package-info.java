@@ -14,6 +14,7 @@
  *   log/log-TERM_INDEX.parts/  bytes of large values that these commits refer to
  *   END                        how far the log files were durable
  *   LOCK, log/LOCK             held while a replica writes a backup or archives commits there
+ *   keeper/LOCK                held by the node that keeps the backups of its cluster
  *   unfinished-.../            being written, or left by a crash; the next backup deletes it
  * </pre>
  *
@@ -77,7 +78,8 @@
  * there its writer was stopped. Each moment is a cut, see {@code io.kvorum.raft.internal.shard}:
  * every transaction that was decided before the cut is committed in all groups, and no group
  * commits at or below it later. So a transaction that is still prepared there was never decided,
- * and a restore aborts it.
+ * and a restore aborts it. A keeper whose store gets routes goes on in the same folder; the earlier
+ * backups stay at its top, and restore the times up to their {@code END}.
  *
  * <p>A backup as a stream is a snapshot stream, see {@code io.kvorum.store.snapshot}. If the store
  * refers to bytes of large values, they come first:

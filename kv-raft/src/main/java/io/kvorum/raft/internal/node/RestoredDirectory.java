@@ -121,7 +121,7 @@ public final class RestoredDirectory {
   }
 
   private Commit write(Path source, long upTo) throws IOException {
-    Moment moment = Moment.areIn(source) ? Moment.newest(source, upTo) : null;
+    Moment moment = Moment.restoresAll(source, upTo) ? Moment.newest(source, upTo) : null;
     StoreOptions options = settings.storeOptions().withFsmSyncMode(SyncMode.SYNC);
     try (MvccStore local = RocksMvccStore.open(root.resolve("local"), options)) {
       long unused = local.lastCommitTs(); // it is there now, and empty

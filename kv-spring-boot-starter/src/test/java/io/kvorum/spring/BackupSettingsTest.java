@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.kvorum.api.Commit;
+import io.kvorum.api.InvalidArgumentException;
+import io.kvorum.raft.KvNode;
+import io.kvorum.raft.backup.Backup;
+import io.kvorum.raft.backup.BackupFolder;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+
+/** Backups and their pruning need only properties. */
+@Timeout(120)
+class BackupSettingsTest {
+
+  private static final byte[] KEY = "key".getBytes(UTF_8);
+
+  @TempDir Path dir;
+
+  private AnnotationConfigApplicationContext start(Map<String, String> backup) {
+    Map<String, Object> properties = new HashMap<>();
+    properties.put("kvorum.data-dir", dir.resolve("data").toString());
+    backup.forEach((name, value) -> properties.put("kvorum.backup." + name, value));
+    AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+    context
+        .getEnvironment()
+        .getPropertySources()
+        .addFirst(new MapPropertySource("test", properties));
+    context.register(KvorumAutoConfiguration.class);
+    context.refresh();
+    return context;
+  }
+
+  private static Map<String, String> bucket(int port) {
+    return Map.of(
+        "folder", "s3://backups/orders",
+        "s3.endpoint", "http://127.0.0.1:" + port,
+        "s3.region", "eu-west-1",
+        "s3.access-key", "ACCESS",
+        "s3.secret-key", "SECRET");
+  }
+
+  @Test
+  void aFolderIsKeptAndPruned() {
+    Path folder = dir.resolve("backups");
+    Backup oldest;
+    try (KvNode node = KvNode.open(dir.resolve("data"))) {
+      Commit unused = node.kv().put(KEY, KEY);
+      oldest = node.backup(folder);
+    }
+    Commit last;
+    try (var context = start(Map.of("folder", folder.toString(), "prune.keep", "1"))) {
+      await().atMost(Duration.ofMinutes(1)).until(() -> !Files.exists(oldest.path()));
+      last = context.getBean(KvNode.class).kv().put(KEY, KEY);
+    }
+    assertThat(BackupFolder.verify(folder).spans())
+        .anyMatch(span -> span.first() <= last.timestamp() && last.timestamp() <= span.last());
+  }
+
+  @Test
+  void aServiceRunsWhileItsBucketRefusesIt() throws IOException {
+    CompletableFuture<String> request = new CompletableFuture<>();
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          request.complete(
+              exchange.getRequestURI()
+                  + " "
+                  + exchange.getRequestHeaders().getFirst("Authorization"));
+          exchange.sendResponseHeaders(403, -1);
+          exchange.close();
+        });
+    server.start();
+    try (var context = start(bucket(server.getAddress().getPort()))) {
+      assertThat(request.join()).startsWith("/backups/orders/").contains("=ACCESS/", "/eu-west-1/");
+      KvNode node = context.getBean(KvNode.class);
+      assertThat(node.kv().put(KEY, KEY)).isNotNull();
+      assertThat(node.backupAge()).isPresent();
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "every, 10s, at least a minute",
+    "prune.keep, 0, 1 or more",
+    "prune.older-than, -1d, negative",
+    "folder, '', needs kvorum.backup.folder",
+    "folder, backups, needs kvorum.backup.folder=s3://",
+    "folder, s3://ACCESS:SECRET@backups, without keys",
+    "s3.secret-key, SECRET$(REST), placeholder",
+    "s3.secret-key, SECRET KEY, one word"
+  })
+  void aBadValueIsRefusedBeforeTheStart(String name, String value, String reason)
+      throws IOException {
+    try (ServerSocket own = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Map<String, String> backup = new HashMap<>(bucket(own.getLocalPort()));
+      backup.put(name, value);
+      assertThatThrownBy(() -> start(backup).close())
+          .rootCause()
+          .isInstanceOf(InvalidArgumentException.class)
+          .hasMessageContainingAll("kvorum.backup", reason)
+          .hasMessageNotContaining("SECRET");
+      assertThat(dir.resolve("data")).doesNotExist();
+    }
+  }
+}
