@@ -13,6 +13,8 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import io.kvorum.api.ReplicatedKv;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** One client and one protocol in kv-raft, and its API apart from the rest. */
@@ -93,6 +95,18 @@ final class NodeRulesTest {
         .onlyHaveDependentClassesThat()
         .resideInAnyPackage(INTERNAL + "legacy", INTERNAL + "rpc")
         .check(RAFT);
+  }
+
+  @Test
+  void onlyTheProtocolTestsTheTypeOfAnAnswer() {
+    Set<String> testing =
+        RAFT.stream()
+            .flatMap(type -> type.getInstanceofChecks().stream())
+            .filter(check -> check.getRawType().isAssignableTo(INTERNAL + "protocol.PeerAnswer"))
+            .map(check -> check.getOwner().getOwner().getPackageName())
+            .collect(Collectors.toSet());
+
+    assertThat(testing).containsOnly(INTERNAL + "protocol", INTERNAL + "legacy", INTERNAL + "rpc");
   }
 
   @Test

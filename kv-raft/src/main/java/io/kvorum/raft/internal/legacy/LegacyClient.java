@@ -79,8 +79,12 @@ public final class LegacyClient {
         : tooOld();
   }
 
-  /* Release 0.1 reads no term in a question for an index. It knows no greeting, but tells its term. */
-  private CompletableFuture<PeerAnswer> askFirstRelease(PeerRequest request, PeerAnswer refused) {
+  /*
+   * Release 0.1 reads no term in a question for an index. It knows no greeting, but tells its term.
+   * It changes no members.
+   */
+  private CompletableFuture<PeerAnswer> askFirstRelease(
+      PeerRequest request, PeerAnswer.Refused refused) {
     if (request instanceof PeerRequest.ReadIndex read && read.term().isPresent()) {
       return askReplica(
           new PeerRequest.ReadIndex(read.asker(), read.timeoutMillis(), read.byLease()));
@@ -92,6 +96,13 @@ public final class LegacyClient {
                       ? new PeerAnswer.Acquainted(
                           told.term(), true, false, false, false, PeerAnswer.Acquainted.NO_CLOCK)
                       : answer);
+    } else if ((request instanceof PeerRequest.AddMember
+            || request instanceof PeerRequest.RemoveMember)
+        && refused.why().contains("unknown kind")) {
+      return CompletableFuture.completedFuture(
+          new PeerAnswer.Refused(
+              Refusal.INVALID,
+              "the leader runs version 0.1, which changes no members: upgrade it first"));
     }
     return CompletableFuture.completedFuture(refused);
   }

@@ -3,8 +3,8 @@ package io.kvorum.raft.internal.raft;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.runtime.CompletionCause;
+import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -58,23 +58,17 @@ public final class Conditions {
       Ticker ticker,
       CompletableFuture<PeerAnswer> asked,
       Function<PeerAnswer.Condition, Stream<Optional<String>>> reasons) {
-    return ticker
-        .orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-        .handle(
-            (answer, error) -> {
-              if (answer instanceof PeerAnswer.Condition condition) {
-                return reasons
-                    .apply(condition)
-                    .flatMap(Optional::stream)
-                    .reduce((some, more) -> some + "; " + more);
-              } else if (answer instanceof PeerAnswer.Refused refused) {
-                return refused.refusal() == Refusal.INVALID
-                    ? Optional.empty()
-                    : Optional.of(refused.why());
-              }
-              return Optional.of(
-                  error == null ? String.valueOf(answer) : CompletionCause.reason(error));
-            });
+    return Response.to(
+            new PeerRequest.AskCondition(),
+            ticker.orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS))
+        .thenApply(
+            response ->
+                response.isAnswered() || response.isInvalid()
+                    ? response.answer().stream()
+                        .flatMap(reasons)
+                        .flatMap(Optional::stream)
+                        .reduce((some, more) -> some + "; " + more)
+                    : Optional.of(response.why()));
   }
 
   private static GroupMember with(GroupMember member, Optional<String> trouble) {

@@ -5,7 +5,7 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.rpc.HostNames;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -42,36 +42,43 @@ public record MembersChange(
     // The leader cannot wait for that: a replica that joins needs its answer to go on.
     run(
         millis ->
-            leader
-                .apply(new PeerRequest.AddMember(id, address, millis))
+            attempt(new PeerRequest.AddMember(id, address, millis))
                 .thenCompose(
-                    answer ->
-                        answer instanceof PeerAnswer.Done
-                            ? hasCaughtUp(new Newcomer(id, address))
-                            : CompletableFuture.completedFuture(answer)),
+                    why ->
+                        why.isEmpty()
+                            ? whyBehind(new Newcomer(id, address))
+                            : CompletableFuture.completedFuture(why)),
         timeout);
   }
 
   /* A member that is away, or reports no condition, is not waited for. */
-  private CompletableFuture<PeerAnswer> hasCaughtUp(Newcomer member) {
-    return CompletableFuture.completedFuture(member)
-        .thenCompose(condition)
-        .handle(
-            (answer, error) -> {
-              Optional<String> why =
-                  answer instanceof PeerAnswer.Condition told
-                      ? told.behind().or(told::groupsBehind)
-                      : Optional.empty();
-              return why.isEmpty()
-                  ? new PeerAnswer.Done()
-                  : new PeerAnswer.Refused(
-                      Refusal.UNAVAILABLE, member.id() + " is taken in, but " + why.get());
+  private CompletableFuture<Optional<String>> whyBehind(Newcomer member) {
+    return Response.to(
+            new PeerRequest.AskCondition(),
+            CompletableFuture.completedFuture(member).thenCompose(condition))
+        .thenApply(
+            response ->
+                response
+                    .answer()
+                    .flatMap(told -> told.behind().or(told::groupsBehind))
+                    .map(why -> member.id() + " is taken in, but " + why));
+  }
+
+  /* Ends with the reason why the leader has not made the change yet, or with nothing. */
+  private CompletableFuture<Optional<String>> attempt(PeerRequest.Expects<PeerAnswer.Done> change) {
+    return Response.to(change, leader.apply(change))
+        .thenApply(
+            response -> {
+              if (response.orFail().isInvalid()) {
+                throw new InvalidArgumentException(response.why());
+              }
+              return response.isAnswered() ? Optional.empty() : Optional.of(response.why());
             });
   }
 
   /** Removes a member; returns when it does not vote any more. */
   public void remove(String id, Duration timeout) {
-    run(millis -> leader.apply(new PeerRequest.RemoveMember(id, millis)), timeout);
+    run(millis -> attempt(new PeerRequest.RemoveMember(id, millis)), timeout);
   }
 
   /** Adds a replica, and then removes the old member. */
@@ -88,17 +95,17 @@ public record MembersChange(
   }
 
   /* The request is that of a caller that waits the given number of milliseconds. */
-  private void run(LongFunction<CompletableFuture<PeerAnswer>> request, Duration timeout) {
+  private void run(LongFunction<CompletableFuture<Optional<String>>> request, Duration timeout) {
     Deadline deadline = ticker.deadline(timeout);
     String why = "";
     try {
       while (true) {
         long left = Math.max(1, deadline.remainingMillis());
-        String told = await(request.apply(left), left + GRACE_MILLIS);
+        Optional<String> told = await(request.apply(left), left + GRACE_MILLIS);
         if (told.isEmpty()) {
           return;
         }
-        why = why.isEmpty() || left >= TELLING_MILLIS ? told : why;
+        why = why.isEmpty() || left >= TELLING_MILLIS ? told.get() : why;
         if (deadline.hasPassed()) {
           throw new UnavailableException(
               "the members were not changed within "
@@ -119,31 +126,18 @@ public record MembersChange(
   }
 
   /* Returns why it was not done, or nothing. */
-  private String await(CompletableFuture<PeerAnswer> asked, long millis)
+  private static Optional<String> await(CompletableFuture<Optional<String>> asked, long millis)
       throws InterruptedException {
-    PeerAnswer answer;
     try {
-      answer = asked.get(millis, TimeUnit.MILLISECONDS);
+      return asked.get(millis, TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       Throwable cause = CompletionCause.of(e.getCause() == null ? e : e.getCause());
       if (cause instanceof InvalidArgumentException) {
         throw new InvalidArgumentException(String.valueOf(cause.getMessage()));
       }
-      return String.valueOf(cause.getMessage());
+      return Optional.of(String.valueOf(cause.getMessage()));
     } catch (TimeoutException e) {
-      return "the leader does not answer";
+      return Optional.of("the leader does not answer");
     }
-    if (answer instanceof PeerAnswer.Done) {
-      return "";
-    } else if (answer instanceof PeerAnswer.Refused refused) {
-      if (refused.refusal() == Refusal.INVALID) {
-        throw new InvalidArgumentException(
-            refused.why().contains("unknown kind")
-                ? "the leader runs version 0.1, which changes no members: upgrade it first"
-                : refused.why());
-      }
-      return refused.why();
-    }
-    return String.valueOf(answer);
   }
 }

@@ -7,7 +7,6 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.ReadIndexes;
 import io.kvorum.raft.internal.rpc.PeerLinks;
@@ -167,15 +166,13 @@ public final class Leadership {
     for (String peer : peers) {
       asked.add(
           links
-              .ask(peer, new PeerRequest.AskCondition())
+              .call(peer, new PeerRequest.AskCondition())
               .thenAccept(
-                  answer -> {
-                    if (answer instanceof PeerAnswer.Condition condition) {
-                      told.put(peer, condition);
-                    } else if (answer instanceof PeerAnswer.Refused refused
-                        && refused.refusal() == Refusal.INVALID) {
+                  response -> {
+                    if (response.isInvalid()) {
                       told.put(peer, new PeerAnswer.Condition(Map.of()));
                     }
+                    response.answer().ifPresent(condition -> told.put(peer, condition));
                   }));
     }
     return ticker

@@ -40,6 +40,15 @@ class FirstReleaseTest {
   }
 
   @Test
+  void aChangeOfTheMembersAsksForAnUpgrade() {
+    assertThat(ask(new PeerRequest.RemoveMember("c", 100)))
+        .isCompletedWithValue(
+            new PeerAnswer.Refused(
+                Refusal.INVALID,
+                "the leader runs version 0.1, which changes no members: upgrade it first"));
+  }
+
+  @Test
   void otherRefusalsReachTheCaller() {
     assertThat(ask(new PeerRequest.Clock())).isCompletedWithValue(UNKNOWN);
   }
