@@ -4,12 +4,9 @@ package io.kvorum.raft;
 import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.cluster.PlacementControl;
 import io.kvorum.raft.internal.cluster.Reconciler;
-import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.groups.NodeServices;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
 import java.util.List;
@@ -35,16 +32,14 @@ import java.util.SortedMap;
  */
 public final class KvCluster {
 
-  private final Host host;
-  private final Replica first;
+  private final NodeServices services;
   private final Reconciler reconciler;
   private final PlacementControl control;
 
-  KvCluster(Host host, Replica first, Reconciler reconciler, PlacementControl control) {
-    this.host = host;
-    this.first = first;
-    this.reconciler = reconciler;
-    this.control = control;
+  KvCluster(NodeServices services) {
+    this.services = services;
+    this.reconciler = services.reconciler();
+    this.control = services.control();
   }
 
   /**
@@ -52,8 +47,7 @@ public final class KvCluster {
    * silent node.
    */
   public ClusterStatus status() {
-    first.state().serving().check();
-    return new ClusterStatus(reconciler.monitor().poll());
+    return new ClusterStatus(services.poll());
   }
 
   /**
@@ -145,7 +139,7 @@ public final class KvCluster {
    */
   public void setZone(String zone) {
     ArgumentChecks.notNull(zone, "zone");
-    control.setZone(host.id(), zone);
+    control.setZone(services.replicas().first().host().id(), zone);
   }
 
   /**
@@ -160,21 +154,6 @@ public final class KvCluster {
    *     level may still rise
    */
   public void raiseFeatureLevel(int level, Duration timeout) {
-    checkLevel(level);
-    Deadline deadline = host.scheduler().deadline(timeout);
-    first.state().serving().check();
-    first.level().raise(level, deadline);
-  }
-
-  static void checkLevel(int level) {
-    if (level < FeatureLevel.FIRST || level > FeatureLevel.NEWEST) {
-      throw new InvalidArgumentException(
-          "the feature level is "
-              + level
-              + ", this release knows "
-              + FeatureLevel.FIRST
-              + " to "
-              + FeatureLevel.NEWEST);
-    }
+    services.raiseFeatureLevel(level, timeout);
   }
 }

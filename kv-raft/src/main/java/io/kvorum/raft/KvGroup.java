@@ -3,7 +3,6 @@ package io.kvorum.raft;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.LogPosition;
-import io.kvorum.api.MvccSnapshot;
 import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
@@ -16,6 +15,7 @@ import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.node.Member;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.replica.ReplicatedStoreView;
+import io.kvorum.raft.internal.replica.StoreHash;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -24,11 +24,7 @@ import io.kvorum.raft.observe.TimeObserver;
 import io.kvorum.store.ArgumentChecks;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.security.DigestOutputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.SortedMap;
 
@@ -213,17 +209,7 @@ public final class KvGroup {
 
   /** As {@link KvNode#hash}, for this group. */
   public ReplicaHash hash() {
-    Replica group = serving();
-    while (true) {
-      // Replicas collect at their own pace, so all hash what is left when it is done.
-      long watermark = group.state().store().minRetainedTs();
-      group.state().store().compact(watermark, () -> group.state().serving().isClosing());
-      try (MvccSnapshot snapshot = group.state().store().snapshot()) {
-        if (group.state().store().minRetainedTs() == watermark) {
-          return new ReplicaHash(snapshot.appliedPosition(), sha256(snapshot));
-        }
-      }
-    }
+    return StoreHash.of(serving().state(), ReplicaHash::new);
   }
 
   /** As {@link KvNode#checkpoint}, for this group. */
@@ -273,16 +259,5 @@ public final class KvGroup {
   /** Throws if it could not be started. */
   Replica replica() {
     return hosted.replica();
-  }
-
-  private static String sha256(MvccSnapshot snapshot) {
-    MessageDigest digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
-    snapshot.writeTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
-    return HexFormat.of().formatHex(digest.digest());
   }
 }

@@ -6,58 +6,30 @@ import io.kvorum.api.GroupExistsException;
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KeyRange;
 import io.kvorum.api.KvException;
-import io.kvorum.api.MvccStore;
 import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
 import io.kvorum.api.StoreFailedException;
-import io.kvorum.api.StoreOptions;
-import io.kvorum.api.StoreReader;
-import io.kvorum.api.SyncMode;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
-import io.kvorum.fsm.interpret.Lineage;
-import io.kvorum.fsm.wire.Request;
-import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.GroupsBackup;
-import io.kvorum.raft.internal.backup.BackupKeeper;
-import io.kvorum.raft.internal.backup.Backups;
-import io.kvorum.raft.internal.backup.GroupsArchiver;
-import io.kvorum.raft.internal.backup.Restore;
-import io.kvorum.raft.internal.cluster.PlacementControl;
-import io.kvorum.raft.internal.cluster.Reconciler;
-import io.kvorum.raft.internal.groups.ReplicaAdmin;
+import io.kvorum.raft.internal.groups.NodeServices;
 import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.hosting.Replicas;
 import io.kvorum.raft.internal.node.GroupFolder;
-import io.kvorum.raft.internal.node.Host;
-import io.kvorum.raft.internal.node.Member;
-import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.node.RestoredDirectory;
-import io.kvorum.raft.internal.remote.ClientContext;
-import io.kvorum.raft.internal.remote.RemoteGroup;
 import io.kvorum.raft.internal.replica.Replica;
-import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.shard.GroupForks;
 import io.kvorum.raft.internal.shard.Sharding;
-import io.kvorum.store.ArgumentChecks;
-import io.kvorum.store.DurableFiles;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The groups that a node hosts beside its first one. They share its port, its threads and its disk
@@ -84,62 +56,26 @@ public final class KvGroups {
    */
   public static final String FIRST = Sharding.FIRST;
 
-  private final Host host;
-  private final Replica first;
+  private final NodeServices services;
   private final Replicas replicas;
   private final Sharding sharding;
-  private final Reconciler reconciler;
-  private final PlacementControl control;
   private final KvCluster cluster;
-  private final ReplicaAdmin firstAdmin;
-  private final Object restoring = new Object(); // taken before a change of the replicas
   private final Map<String, KvGroup> handles = new ConcurrentHashMap<>();
-  private final Set<GroupsBackup> keptBackups = ConcurrentHashMap.newKeySet();
-  private final Set<BackupKeeper> keepers = ConcurrentHashMap.newKeySet();
 
-  KvGroups(Host host, Replicas replicas) {
-    this.host = host;
-    this.first = replicas.first();
-    this.replicas = replicas;
-    this.sharding =
-        new Sharding(
-            first,
-            host.directory().root(),
-            this::openSmall,
-            name -> answering(name).map(own -> own.replica().router().group()),
-            this::elsewhere,
-            name -> host.settings().groupId(name).getMostSignificantBits(),
-            host.scheduler(),
-            host.threads(),
-            host.settings().requestTimeout());
-    this.reconciler = new Reconciler(host, replicas, sharding);
-    this.control = new PlacementControl(host, first, sharding, reconciler.monitor());
-    this.cluster = new KvCluster(host, first, reconciler, control);
-    sharding.register();
-    this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSpread);
+  KvGroups(NodeServices services) {
+    this.services = services;
+    this.replicas = services.replicas();
+    this.sharding = services.sharding();
+    this.cluster = new KvCluster(services);
+  }
+
+  NodeServices services() {
+    return services;
   }
 
   /** This node's replica of its first group. */
   Replica first() {
-    return first;
-  }
-
-  ReplicaAdmin firstAdmin() {
-    return firstAdmin;
-  }
-
-  Reconciler reconciler() {
-    return reconciler;
-  }
-
-  Replicas replicas() {
-    return replicas;
-  }
-
-  /** Begins to finish what other nodes leave behind, and to move what is to be moved. */
-  void start() {
-    sharding.start();
-    reconciler.start();
+    return replicas.first();
   }
 
   Sharding sharding() {
@@ -148,10 +84,6 @@ public final class KvGroups {
 
   KvCluster cluster() {
     return cluster;
-  }
-
-  PlacementControl control() {
-    return control;
   }
 
   /* One handle for each start of a replica. */
@@ -184,22 +116,7 @@ public final class KvGroups {
    * @throws StoreFailedException if its directory cannot be used
    */
   public KvGroup add(String name, String members) {
-    checkName(name);
-    ArgumentChecks.notNull(members, "members");
-    Map<String, Member> given = Member.group(members);
-    Member self = host.settings().self();
-    if (!self.equals(given.get(self.id()))) {
-      throw new InvalidArgumentException(
-          "the members of group "
-              + name
-              + " must name this node as "
-              + self.id()
-              + "="
-              + self.address()
-              + ", they are "
-              + members);
-    }
-    return handle(reconciler.add(name, members));
+    return handle(services.add(name, members));
   }
 
   /**
@@ -213,8 +130,7 @@ public final class KvGroups {
    * @throws StoreFailedException if its directory cannot be used
    */
   public KvGroup join(String name) {
-    checkName(name);
-    return handle(reconciler.join(name));
+    return handle(services.join(name));
   }
 
   /**
@@ -225,57 +141,6 @@ public final class KvGroups {
   public KvGroup get(String name) {
     checkName(name);
     return handle(replicas.get(name));
-  }
-
-  private MvccStore openSmall(Path folder) {
-    SyncMode mode = host.settings().storeOptions().fsmSyncMode();
-    StoreOptions options = StoreOptions.defaults();
-    return host.stores()
-        .lean()
-        .open(folder, mode == null ? options : options.withFsmSyncMode(mode));
-  }
-
-  /* Empty also while the replica comes or goes. */
-  private Optional<HostedReplica> answering(String name) {
-    return replicas
-        .find(name)
-        .filter(hosted -> !reconciler.monitor().isMoving(hosted))
-        .filter(hosted -> hosted.running().filter(own -> !own.getsData()).isPresent());
-  }
-
-  private RemoteGroup elsewhere(String name) {
-    NodeSettings settings = host.settings();
-    ClientContext context =
-        new ClientContext(
-            host.id(),
-            host.scheduler(),
-            host.threads(),
-            host.blobs(),
-            first.watches(),
-            first.seat().links(),
-            first.membership()::all,
-            null,
-            first.state().clock()::millis,
-            false);
-    UUID id = settings.groupId(name);
-    return new RemoteGroup(
-        context,
-        id,
-        id,
-        settings.ofGroup(name, settings.dataDir(), List.of(), List.of()).writeLimits());
-  }
-
-  /* It may live on other nodes. */
-  private void find(String name) {
-    if (FIRST.equals(name)) {
-      return;
-    }
-    checkName(name);
-    sharding.checkNotRetired(name);
-    if (replicas.find(name).isEmpty() && !sharding.isAnswered(name)) {
-      throw new UnknownGroupException(
-          "no node answers for group " + name + "; this one hosts " + replicas.further().keySet());
-    }
   }
 
   /** All groups of this node but the first, by name. */
@@ -299,7 +164,7 @@ public final class KvGroups {
    */
   public void remove(String name, boolean deleteData) {
     checkName(name);
-    reconciler.remove(name, deleteData);
+    services.reconciler().remove(name, deleteData);
   }
 
   /**
@@ -317,8 +182,7 @@ public final class KvGroups {
    *     a transaction or move still depends on this group; the message says which
    */
   public void retire(String name, Duration timeout) {
-    checkName(name);
-    sharding.retire(name, timeout);
+    services.retire(name, timeout);
   }
 
   /**
@@ -339,67 +203,7 @@ public final class KvGroups {
    * @throws io.kvorum.api.StoreCorruptException if the backup is damaged; nothing was changed
    */
   public Commit restore(String name, Path source) {
-    checkName(name);
-    ArgumentChecks.notNull(source, "source");
-    first.state().serving().check();
-    if (!sharding.isRouted(name)) {
-      throw new InvalidArgumentException(
-          "group " + name + " has no routes; restore its backup as a new cluster");
-    }
-    first
-        .writes()
-        .awaitLevel(
-            Request.PLACEMENT_LEVEL, host.scheduler().deadline(host.settings().requestTimeout()));
-    synchronized (restoring) {
-      try {
-        return restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));
-      } catch (IOException e) {
-        throw Replicas.unusable(name, e);
-      }
-    }
-  }
-
-  private Commit restoreLost(String name, Path source) throws IOException {
-    GroupFolder scratch = GroupFolder.scratch(host.directory());
-    checkLost(name);
-    Deadline lookAgain = host.scheduler().deadline(host.settings().requestTimeout());
-    try {
-      Commit last =
-          RestoredDirectory.fillInCluster(
-              replicas.alone(new GroupFolder(name, scratch.path())),
-              host.blobs().store(),
-              source,
-              sharding.forks().forkedAt(name),
-              store -> checkRestored(name, store));
-      if (lookAgain.hasPassed()) { // its members may have come back meanwhile
-        checkLost(name);
-      }
-      control.placeAlone(name);
-      first.state().serving().check();
-      HostedReplica unused = replicas.replace(name, scratch);
-      return last;
-    } finally {
-      DurableFiles.deleteTree(scratch.path());
-    }
-  }
-
-  private void checkRestored(String name, StoreReader restored) {
-    sharding.forks().checkRanges(name, restored);
-    replicas.runExclusively( // or the replica could close meanwhile
-        () -> {
-          first.state().serving().check();
-          replicas
-              .find(name)
-              .filter(old -> !Reconciler.wasNeverRouted(old))
-              .ifPresent(old -> GroupForks.checkOrigin(name, Lineage.of(restored), old.lineage()));
-        });
-  }
-
-  private void checkLost(String name) {
-    if (sharding.isAnswered(name)) {
-      throw new GroupExistsException(
-          "a majority of group " + name + " answers, so it is not restored; nothing was changed");
-    }
+    return services.restore().run(name, source);
   }
 
   /**
@@ -413,18 +217,7 @@ public final class KvGroups {
    *     names
    */
   public void route(Routes routes) {
-    ArgumentChecks.notNull(routes, "routes");
-    if (routes.groups().contains(FIRST) && routes.groups().size() > 1) {
-      throw new InvalidArgumentException(
-          "the first group begins with all keys: call route(Routes.all(FIRST)), and then move keys");
-    }
-    List<String> further =
-        routes.groups().stream()
-            .filter(name -> !name.equals(FIRST) && !sharding.isRetired(name))
-            .toList();
-    further.forEach(this::find);
-    reconciler.checkUnique(further);
-    sharding.define(routes);
+    services.route(routes);
   }
 
   /**
@@ -443,11 +236,7 @@ public final class KvGroups {
    *     message says why
    */
   public void move(KeyRange keys, String group, Duration timeout) {
-    ArgumentChecks.range(keys);
-    find(group);
-    Deadline.checkTimeout(timeout, "timeout");
-    reconciler.checkUnique(group.equals(FIRST) ? List.of() : List.of(group));
-    sharding.move(keys, group, timeout);
+    services.move(keys, group, timeout);
   }
 
   /**
@@ -462,8 +251,7 @@ public final class KvGroups {
    * @throws UnavailableException if there are no routes, or the first group does not answer
    */
   public void split(byte[] key) {
-    ArgumentChecks.writeKey(key);
-    sharding.split(key.clone());
+    services.split(key);
   }
 
   /**
@@ -475,8 +263,7 @@ public final class KvGroups {
    *     the timeout; the rest is done, and what was begun goes on
    */
   public void balance(Duration timeout) {
-    Deadline.checkTimeout(timeout, "timeout");
-    sharding.balance(timeout, reconciler::balanceLeaders);
+    services.balance(timeout);
   }
 
   /** The same routes with the leader of each group, in the order of the keys. */
@@ -554,9 +341,7 @@ public final class KvGroups {
    * @throws KvException if it cannot be written
    */
   public Instant backup(Path folder) {
-    ArgumentChecks.notNull(folder, "folder");
-    first.state().serving().check();
-    return GroupsArchiver.once(host.id(), kept(), folder, host.scheduler());
+    return services.backup(folder);
   }
 
   /**
@@ -569,69 +354,7 @@ public final class KvGroups {
    *     the commits since the last one
    */
   public GroupsBackup keepBackups(Path folder, Duration every) {
-    ArgumentChecks.notNull(folder, "folder");
-    Backups.checkInterval(every);
-    first.state().serving().check();
-    GroupsBackup kept =
-        GroupsArchiver.keep(
-            host.id(), kept(), folder, every, keptBackups::remove, host.scheduler());
-    keptBackups.add(kept);
-    return kept;
-  }
-
-  /** See {@link KvNode#keepClusterBackups}. */
-  ClusterBackup keepClusterBackups(
-      Path folder, Duration every, BackupKeeper.@Nullable Retention retention) {
-    ArgumentChecks.notNull(folder, "folder");
-    first.state().serving().check();
-    BackupKeeper keeper =
-        new BackupKeeper(
-            host.id(),
-            firstAdmin.backups(),
-            this::kept,
-            folder,
-            every,
-            retention,
-            host.scheduler());
-    keepers.removeIf(BackupKeeper::isClosed);
-    keepers.add(keeper);
-    keeper.start();
-    return keeper;
-  }
-
-  /**
-   * The folder of backups that an operator has named. The node has keys only for its own bucket.
-   */
-  Path backupFolder(String name) {
-    if (!name.startsWith("s3:")) {
-      return Path.of(name);
-    }
-    return keepers.stream()
-        .map(BackupKeeper::folder)
-        .filter(folder -> name.matches(Pattern.quote(folder.toString()) + "/?"))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new InvalidArgumentException(
-                    "a node reads only the bucket in which it keeps the backups of its cluster"));
-  }
-
-  /** The groups as a new backup sees them. */
-  KeptGroups kept() {
-    return new KeptGroups(
-        firstAdmin.backups(),
-        name -> answering(name).map(own -> ReplicaAdmin.of(own).backups()),
-        replicas.further().keySet(),
-        sharding,
-        host.settings().requestTimeout());
-  }
-
-  /** Ends the background work. */
-  void close() {
-    keepers.forEach(ClusterBackup::close);
-    keptBackups.forEach(GroupsBackup::close);
-    sharding.close();
-    reconciler.close();
+    return services.keepBackups(folder, every);
   }
 
   static void checkName(String name) {

@@ -15,6 +15,7 @@ import io.kvorum.raft.backup.Backup;
 import io.kvorum.raft.backup.ClusterBackup;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.internal.backup.BackupKeeper;
+import io.kvorum.raft.internal.groups.NodeServices;
 import io.kvorum.raft.internal.hosting.NodeLifecycle;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -61,9 +63,14 @@ import org.jspecify.annotations.Nullable;
 public final class KvNode implements AutoCloseable {
 
   private final NodeLifecycle<NodeServices> lifecycle;
+  private final AtomicReference<@Nullable KvGroups> groups = new AtomicReference<>();
 
   KvNode(NodeSettings settings) {
-    this.lifecycle = NodeLifecycle.start(settings, NodeServices::new);
+    this.lifecycle =
+        NodeLifecycle.start(
+            settings,
+            (host, replicas) ->
+                new NodeServices(host, replicas, view -> new ClusterStatus(view).lines()));
   }
 
   /**
@@ -101,7 +108,9 @@ public final class KvNode implements AutoCloseable {
    * each has an order and a leader of its own. Most services need only {@link #kv()}.
    */
   public KvGroups groups() {
-    return lifecycle.node().extension().groups();
+    NodeServices services = lifecycle.node().extension();
+    return groups.updateAndGet(
+        known -> known != null && known.services() == services ? known : new KvGroups(services));
   }
 
   /** The state of all nodes and groups, and the controls of their placement. */
@@ -313,7 +322,7 @@ public final class KvNode implements AutoCloseable {
    * @param every time between two full backups, 1 minute or more
    */
   public ClusterBackup keepClusterBackups(Path folder, Duration every) {
-    return groups().keepClusterBackups(folder, every, null);
+    return lifecycle.node().extension().keepClusterBackups(folder, every, null);
   }
 
   /**
@@ -322,7 +331,10 @@ public final class KvNode implements AutoCloseable {
    */
   public ClusterBackup keepClusterBackups(
       Path folder, Duration every, int keep, Duration olderThan) {
-    return groups().keepClusterBackups(folder, every, new BackupKeeper.Retention(keep, olderThan));
+    return lifecycle
+        .node()
+        .extension()
+        .keepClusterBackups(folder, every, new BackupKeeper.Retention(keep, olderThan));
   }
 
   /**

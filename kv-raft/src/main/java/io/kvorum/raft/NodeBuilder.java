@@ -20,6 +20,7 @@ import io.kvorum.raft.internal.node.MemberNames;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.RestoredDirectory;
 import io.kvorum.raft.internal.node.Startup;
+import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.ratis.Production;
 import io.kvorum.raft.internal.ratis.RatisLogLevels;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -184,7 +185,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
 
   @Override
   public KvNode.Builder holdFeatureLevel(int level) {
-    KvCluster.checkLevel(level);
+    GroupLevel.checkKnown(level);
     heldLevel = level;
     return this;
   }

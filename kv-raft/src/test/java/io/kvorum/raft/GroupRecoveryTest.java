@@ -202,17 +202,21 @@ class GroupRecoveryTest {
 
       Instant unused =
           GroupsArchiver.once(
-              "n1", afterFirstMoment(groups.kept(), loseFilesOfB), backups, Scheduler.SYSTEM);
+              "n1",
+              afterFirstMoment(groups.services().kept(), loseFilesOfB),
+              backups,
+              Scheduler.SYSTEM);
 
       assertThat(BackupFolder.verify(backups).problems()).isEmpty();
     }
   }
 
-  private static GroupsArchiver.Groups afterFirstMoment(KeptGroups groups, Runnable step) {
+  private static GroupsArchiver.Groups afterFirstMoment(
+      GroupsArchiver.Groups groups, Runnable step) {
     AtomicBoolean isFirst = new AtomicBoolean(true);
     return (GroupsArchiver.Groups)
         Proxy.newProxyInstance(
-            KeptGroups.class.getClassLoader(),
+            GroupsArchiver.Groups.class.getClassLoader(),
             new Class<?>[] {GroupsArchiver.Groups.class},
             (proxy, method, arguments) -> {
               Object result = method.invoke(groups, arguments);

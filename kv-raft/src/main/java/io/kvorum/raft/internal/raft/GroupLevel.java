@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.raft;
 
+import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UpgradeIncompleteException;
@@ -336,5 +337,18 @@ public final class GroupLevel {
                     .answer()
                     .map(told -> new Offer(allowed, told.level()))
                     .orElse(Offer.SILENT));
+  }
+
+  /** Refuses a level that this release does not know. */
+  public static void checkKnown(int level) {
+    if (level < FeatureLevel.FIRST || level > FeatureLevel.NEWEST) {
+      throw new InvalidArgumentException(
+          "the feature level is "
+              + level
+              + ", this release knows "
+              + FeatureLevel.FIRST
+              + " to "
+              + FeatureLevel.NEWEST);
+    }
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft;
+package io.kvorum.raft.internal.groups;
 
 import io.kvorum.api.Commit;
 import io.kvorum.api.InvalidArgumentException;
@@ -16,9 +16,12 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.service.Dispatcher;
+import io.kvorum.raft.internal.shard.Sharding;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * Answers the calls of {@code kv} about the whole cluster: its routes, its placement and its level.
@@ -28,11 +31,16 @@ final class RouteCalls {
   private RouteCalls() {}
 
   /** Adds the handlers to the dispatcher of the first group; they run on threads that may wait. */
-  static void register(Dispatcher dispatcher, KvGroups groups, Executor threads, Ticker ticker) {
+  static void register(
+      Dispatcher dispatcher,
+      NodeServices groups,
+      Supplier<Map<String, String>> status,
+      Executor threads,
+      Ticker ticker) {
     dispatcher.onCall(
         KindCase.CLUSTER_STATUS,
         threads,
-        call -> ResultProto.newBuilder().putAllFacts(groups.cluster().status().lines()));
+        call -> ResultProto.newBuilder().putAllFacts(status.get()));
     dispatcher.onCall(
         KindCase.MOMENT, threads, call -> moment(groups.kept(), call.getMoment(), ticker));
     dispatcher.onCall(KindCase.GROUP_STEP, threads, call -> take(groups, call.getGroupStep()));
@@ -43,11 +51,9 @@ final class RouteCalls {
         KindCase.RAISE_LEVEL,
         threads,
         call -> {
-          groups
-              .cluster()
-              .raiseFeatureLevel(
-                  (int) call.getRaiseLevel().getFirst(),
-                  Duration.ofMillis(call.getRaiseLevel().getSecond()));
+          groups.raiseFeatureLevel(
+              (int) call.getRaiseLevel().getFirst(),
+              Duration.ofMillis(call.getRaiseLevel().getSecond()));
           return ResultProto.newBuilder();
         });
     dispatcher.onCall(KindCase.RANGES, threads, call -> ranges(groups));
@@ -100,9 +106,9 @@ final class RouteCalls {
     return ResultProto.newBuilder();
   }
 
-  private static ResultProto.Builder ranges(KvGroups groups) {
-    ResultProto.Builder result = ResultProto.newBuilder().setText(groups.underWay());
-    for (RoutedRange range : groups.ranges()) {
+  private static ResultProto.Builder ranges(NodeServices groups) {
+    ResultProto.Builder result = ResultProto.newBuilder().setText(groups.sharding().underWay());
+    for (RoutedRange range : groups.sharding().ranges()) {
       MoveProto.Builder shown =
           MoveProto.newBuilder().setKeys(Protos.range(range.keys())).setGroup(range.group());
       range.leader().ifPresent(shown::setLeader);
@@ -124,18 +130,18 @@ final class RouteCalls {
     return result;
   }
 
-  private static ResultProto.Builder take(KvGroups groups, GroupStepProto step) {
+  private static ResultProto.Builder take(NodeServices groups, GroupStepProto step) {
     Duration timeout = Duration.ofMillis(step.getTimeoutMillis());
     switch (step.getKindCase()) {
-      case SPREAD -> groups.route(Routes.all(KvGroups.FIRST));
-      case CREATE -> groups.cluster().createGroup(step.getGroup(), timeout);
+      case SPREAD -> groups.route(Routes.all(Sharding.FIRST));
+      case CREATE -> groups.control().createGroup(step.getGroup(), timeout);
       case RETIRE -> groups.retire(step.getGroup(), timeout);
       case RESTORE -> {
-        Commit last = groups.restore(step.getGroup(), groups.backupFolder(step.getRestore()));
+        Commit last = groups.restore().run(step.getGroup(), groups.backupFolder(step.getRestore()));
         return ResultProto.newBuilder().setTimestamp(last.timestamp());
       }
       case JOIN -> {
-        String unused = groups.join(step.getGroup()).awaitLeader(timeout);
+        String unused = groups.join(step.getGroup()).replica().awaitLeader(timeout);
       }
       case KIND_NOT_SET -> throw new InvalidArgumentException("this call needs a newer release");
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.raft;
+package io.kvorum.raft.internal.groups;
 
 import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.raft.internal.backup.Archivable;
@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /** The groups of the store over several groups, as one backup on this node sees them. */
-final class KeptGroups implements GroupsArchiver.Groups {
+public final class KeptGroups implements GroupsArchiver.Groups {
 
   private final Archivable first;
   private final Function<String, Optional<Archivable>> replicas;
