@@ -619,6 +619,9 @@ public final class KvNode implements AutoCloseable {
      * of 4 MiB, or of one longer entry. So the log on disk seldom exceeds one and a half times this
      * setting. While a replica that needs a copy comes back, the log written meanwhile stays too,
      * as long as the disk has room.
+     *
+     * <p>The groups of a node share both bounds. When their logs together reach one, the longest
+     * log takes a checkpoint.
      */
     Builder checkpointBytes(long bytes);
 

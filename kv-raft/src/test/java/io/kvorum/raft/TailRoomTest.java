@@ -3,7 +3,7 @@ package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.fsm.checkpoint.LogTail;
+import io.kvorum.raft.internal.log.BoundedTail;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,7 @@ final class TailRoomTest {
     AtomicLong free = new AtomicLong(2 * RESERVE);
     NodeBuilder builder = new NodeBuilder().freeBytes(free::get);
     builder.dataDir(dir).diskReserve(RESERVE);
-    LogTail tail = builder.settings().tail(dir);
+    BoundedTail tail = builder.settings().tail(dir);
     assertThat(tail.hasRoom()).isTrue();
     free.set(RESERVE + RESERVE / 8);
     assertThat(tail.hasRoom()).isFalse();

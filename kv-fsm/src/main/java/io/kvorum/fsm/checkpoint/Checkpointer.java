@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -62,6 +63,7 @@ public final class Checkpointer {
 
   private static final long APPLY_TIMEOUT_MILLIS = 60_000;
   private static final long TURN_TIMEOUT_MILLIS = 60_000;
+  private static final long IDLE_SECONDS = 5;
   private static final long AGAIN_NANOS = 10_000_000;
 
   // Immutable after construction.
@@ -74,10 +76,16 @@ public final class Checkpointer {
 
   private final LogGrowth growth;
   private final AtomicBoolean doubted = new AtomicBoolean();
+  private final AtomicBoolean cutWaits = new AtomicBoolean();
   private final ReentrantLock entrance = new ReentrantLock(); // of entries; taken after the turn
   private final ReentrantLock turn = new ReentrantLock(); // one at a time works on the checkpoints
   private final ExecutorService worker =
-      Executors.newSingleThreadExecutor(
+      new ThreadPoolExecutor(
+          0,
+          1,
+          IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
           work -> {
             Thread thread = new Thread(work, "kvorum-checkpoint");
             thread.setDaemon(true);
@@ -86,6 +94,9 @@ public final class Checkpointer {
 
   /** Index of the last entry handed over. Below what the store holds, as it is being skipped. */
   private volatile long handedOver;
+
+  /** No checkpoint can be taken before this index is handed over. */
+  private volatile long storedAtStart;
 
   private volatile boolean suspended;
   private volatile boolean due; // one is being taken, or about to be
@@ -127,6 +138,7 @@ public final class Checkpointer {
     installIfAhead();
     FeatureLevel.checkKnown(store);
     handedOver = begin().getIndex();
+    storedAtStart = store.appliedPosition().index();
     LogPosition durable = store.durablePosition();
     log.check(store.appliedPosition(), durable, begin().getIndex());
     boolean behind = log.first() > begin().getIndex() + 1;
@@ -160,6 +172,56 @@ public final class Checkpointer {
       entrance.unlock();
     }
     growth.add(bytes);
+  }
+
+  /** The last index that the store has applied. */
+  public long stored() {
+    return store.appliedPosition().index();
+  }
+
+  /** By which part of its schedule the log has grown since the newest checkpoint; 1 is all. */
+  public double grown() {
+    return growth.part();
+  }
+
+  /**
+   * Begins a checkpoint before it is due, and does not wait for it. Any thread.
+   *
+   * @return false if none can be begun now
+   */
+  public boolean takeEarly() {
+    if (due || paused || suspended || handedOver < storedAtStart) {
+      return false;
+    }
+    growth.restart();
+    takeDue();
+    return true;
+  }
+
+  /** Cuts the log again, as its tail may have become shorter, and does not wait. Any thread. */
+  public void cutAgain() {
+    if (begin().getIndex() < 0 || !cutWaits.compareAndSet(false, true)) {
+      return;
+    }
+    try {
+      worker.execute(
+          () -> {
+            cutWaits.set(false);
+            if (turn.tryLock()) { // else a checkpoint is being taken or installed, which cuts it
+              try {
+                if (!closed && !paused && loop.failure() == null) {
+                  cutLog();
+                }
+              } catch (RuntimeException | Error e) {
+                StoreFailedException unused = fail(e);
+              } finally {
+                turn.unlock();
+              }
+            }
+          });
+    } catch (RejectedExecutionException e) {
+      LOG.debug("closed, so that the log stays as it is", e);
+    }
   }
 
   /** Takes a checkpoint on a thread of its own. One that cannot be taken now is due again later. */

@@ -29,6 +29,11 @@ final class LogGrowth {
     return entries >= entriesDue || bytes >= bytesDue;
   }
 
+  /** The part of the schedule that was counted; 1 is all of it. */
+  synchronized double part() {
+    return Math.max((double) entries / schedule.entries(), (double) bytes / schedule.bytes());
+  }
+
   /** A checkpoint begins that holds the counted entries. */
   synchronized void restart() {
     entries = 0;

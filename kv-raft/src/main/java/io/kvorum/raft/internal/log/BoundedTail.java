@@ -38,6 +38,17 @@ public record BoundedTail(Path directory, long entries, long bytes, BooleanSuppl
     return Math.min(checkpoint, Math.max(checkpoint - entries, byBytes));
   }
 
+  /**
+   * As {@link #purgeTo(long)}, for one of so many logs that share both bounds. While the disk has
+   * room, the share does not cut off a replica that the whole tail would reach.
+   *
+   * @param heldByAll the last entry that all replicas are known to hold
+   */
+  public long purgeTo(long checkpoint, int logs, long heldByAll) {
+    long share = new BoundedTail(directory, entries / logs, bytes / logs, room).purgeTo(checkpoint);
+    return hasRoom() ? Math.max(purgeTo(checkpoint), Math.min(share, heldByAll - 1)) : share;
+  }
+
   /* Measures the files on disk, so the result is right after a restart too. */
   private long byBytes() throws IOException {
     List<Segment> segments = Segment.in(directory);

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutorService;
  * @param blobs of large values
  * @param keeper keeps the blobs in step with the groups
  * @param scrubber verifies the files of all groups
+ * @param logs bounds the logs of all groups on the disk
  */
 public record Host(
     NodeSettings settings,
@@ -38,7 +39,8 @@ public record Host(
     DiskReserve reserve,
     NodeBlobs blobs,
     BlobRepair keeper,
-    Scrubber scrubber) {
+    Scrubber scrubber,
+    LogBudget logs) {
 
   private static final int MOST_BLOBS = 8;
   private static final Duration FETCH_EVERY = Duration.ofSeconds(5);
@@ -100,7 +102,8 @@ public record Host(
         reserve,
         blobs,
         keeper,
-        Scrubber.start(scheduler, blobStore, blobs.threads()));
+        Scrubber.start(scheduler, blobStore, blobs.threads()),
+        new LogBudget(scheduler));
   }
 
   /**
@@ -121,7 +124,8 @@ public record Host(
         reserve,
         blobs,
         keeper,
-        scrubber);
+        scrubber,
+        logs);
   }
 
   /** The name of this replica. */

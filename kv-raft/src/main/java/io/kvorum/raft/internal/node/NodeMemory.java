@@ -11,7 +11,7 @@ import io.kvorum.store.MemoryBudget;
  * inFlight       := maxInFlight's bytes                         commands on their way, on the heap
  * logBuffer      := maxEntryBytes + 64 KiB                      of the log's writer, direct memory
  * appendBuffers  := (members - 1) * maxEntryBytes               one for each follower
- * segmentCache   := budget / 16, from 2 to 8 segments of 4 MiB  of the Raft log, on the heap
+ * segmentCache   := budget / 16, from 2 to 8 segments of 4 MiB  of all Raft logs, on the heap
  * local          := budget / 16, at least what a store needs    the node-local store
  * store          := what is left, at least what a store needs   the replicated store
  * </pre>

@@ -4,7 +4,6 @@ package io.kvorum.raft.internal.node;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.fsm.checkpoint.CheckpointSchedule;
-import io.kvorum.fsm.checkpoint.LogTail;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.raft.internal.client.WriteLimits;
 import io.kvorum.raft.internal.log.BoundedTail;
@@ -144,7 +143,7 @@ public record NodeSettings(
    *
    * @param directory of the log
    */
-  public LogTail tail(Path directory) {
+  public BoundedTail tail(Path directory) {
     return new BoundedTail(
         directory,
         Math.min(checkpoints.entries() / 2, LONGEST_TAIL_ENTRIES),

@@ -91,10 +91,11 @@ final class RaftSettings {
     // AppendsInTurn does the work that this setting leaves undone.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(raft, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(
-        raft, SizeInBytes.valueOf(NodeSettings.SEGMENT_BYTES));
+        raft, SizeInBytes.valueOf(node.profile().segmentBytes()));
     // Smaller steps change neither speed nor bytes with many writers, and cost a lone writer more.
     RaftServerConfigKeys.Log.setPreallocatedSize(
         raft, SizeInBytes.valueOf(node.profile().preallocatedBytes()));
+    // The bounds of one group between two polls of LogCache, which bounds all groups together.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(raft, 8);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
         raft, SizeInBytes.valueOf(memory.segmentCache()));

@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import java.io.File;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Three things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
+ * Four things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
  * otherwise a replica works without them, and the log says so once. {@link RatisElection} has the
  * reflective calls that a replica cannot do without.
  */
@@ -23,6 +26,7 @@ final class RatisInternals {
   private static final Logger LOG = LoggerFactory.getLogger(RatisInternals.class);
   private static final String SEGMENTS =
       "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache$";
+  private static final String OWN_CACHES = "each group keeps a whole cache of its log on the heap";
 
   /** The internals that this process does without. */
   static final Set<String> MISSED = ConcurrentHashMap.newKeySet();
@@ -54,6 +58,46 @@ final class RatisInternals {
           .invoke(writer, listing.newInstance("close", null, List.of()));
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("closing a replica takes up to a second longer", e);
+    }
+  }
+
+  /**
+   * A closed file of a log whose entries are on the heap, all or some.
+   *
+   * @param last index of its last entry
+   * @param bytes of the entries on the heap, as they are written
+   * @param evict takes them off the heap; Ratis reads the file again when one is asked for
+   */
+  record CachedSegment(long last, long bytes, File file, Runnable evict) {}
+
+  /** The cached segments of a log, the oldest first. It takes no lock of the log. */
+  static List<CachedSegment> cachedSegments(RaftLog log) {
+    try {
+      Object closed = valueOf(valueOf(log, "cache"), "closedSegments");
+      Method hasCache = method(LogSegment.class, "hasCache");
+      List<CachedSegment> cached = new ArrayList<>();
+      for (Object segment : (List<?>) valueOf(closed, "segments")) {
+        if ((boolean) hasCache.invoke(segment)) {
+          cached.add(
+              new CachedSegment(
+                  (long) method(LogSegment.class, "getEndIndex").invoke(segment),
+                  (long) method(LogSegment.class, "getTotalCacheSize").invoke(segment),
+                  (File) method(LogSegment.class, "getFile").invoke(segment),
+                  () -> evict(segment)));
+        }
+      }
+      return cached;
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed(OWN_CACHES, e);
+      return List.of();
+    }
+  }
+
+  private static void evict(Object segment) {
+    try {
+      method(LogSegment.class, "evictCache").invoke(segment);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed(OWN_CACHES, e);
     }
   }
 

@@ -50,6 +50,7 @@ final class RatisServer implements Environment.Raft {
   private final AppendsInTurn appends = new AppendsInTurn(MAX_APPEND_WAIT.toMillis());
   private final Map<UUID, HostedGroup> hosted = new ConcurrentHashMap<>();
   private final Map<UUID, RatisGroup> groups = new ConcurrentHashMap<>();
+  private final Map<UUID, LogCache> caches = new ConcurrentHashMap<>();
   private final ClientId client = ClientId.randomId();
 
   private volatile @Nullable Built built; // with the first group
@@ -86,8 +87,14 @@ final class RatisServer implements Environment.Raft {
     appends.connect(id, added);
     if (isFirst) {
       server().start();
+      node.scheduler()
+          .every(
+              LogCache.POLL_NANOS,
+              () -> LogCache.poll(caches.values(), node.memory().segmentCache()));
     }
     added.started(group::fail);
+    caches.put(
+        id.getUuid(), new LogCache(added.division(), group.stateMachine().checkpointer()::stored));
     return added;
   }
 
@@ -183,6 +190,7 @@ final class RatisServer implements Environment.Raft {
       LogClosing.hasten(ending, node.scheduler());
     }
     hosted.remove(group);
+    caches.remove(group);
     appends.remove(id);
     RaftClientReply unused =
         server()
@@ -194,6 +202,7 @@ final class RatisServer implements Environment.Raft {
   @Override
   public void close() throws IOException {
     heartbeats.close();
+    caches.clear();
     groups.values().forEach(group -> LogClosing.hasten(group, node.scheduler()));
     if (built != null) {
       server().close();

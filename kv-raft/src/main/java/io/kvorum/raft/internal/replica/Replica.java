@@ -182,6 +182,7 @@ public final class Replica {
     this.host = host;
     this.server = seat.server();
     this.links = seat.links();
+    AutoCloseable unusedLog = opened.add(host.logs().add(server, state.machine().checkpointer()));
     this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
     OutageGate log =
         new OutageGate(

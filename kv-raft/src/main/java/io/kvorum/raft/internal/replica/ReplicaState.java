@@ -83,7 +83,7 @@ public record ReplicaState(
                 ApplyLimits.defaults(),
                 log.range(),
                 settings.checkpoints(),
-                settings.tail(logDir),
+                host.logs().tail(NodeSettings.idOf(settings.cluster()), settings.tail(logDir)),
                 clock::millis));
     return new ReplicaState(
         store, machine, applied, clock, events, serving, observation, host.scheduler());

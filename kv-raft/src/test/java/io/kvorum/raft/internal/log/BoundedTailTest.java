@@ -33,6 +33,16 @@ final class BoundedTailTest {
   }
 
   @Test
+  void aShareKeepsWhatAReplicaLacksWhileTheDiskHasRoom() {
+    BoundedTail whole = new BoundedTail(log, 100, 200, () -> true);
+    assertThat(whole.purgeTo(32, 2, 32)).isEqualTo(19);
+    assertThat(whole.purgeTo(32, 3, 32)).isEqualTo(29);
+    assertThat(whole.purgeTo(32, 3, 19)).as("its next entry and the one before").isEqualTo(18);
+    assertThat(whole.purgeTo(32, 3, 0)).as("no more than alone").isEqualTo(9);
+    assertThat(new BoundedTail(log, 100, 200, () -> false).purgeTo(32, 3, 0)).isEqualTo(29);
+  }
+
+  @Test
   void nothingBehindTheCheckpointGoesAndNothingWhileBothHaveRoom() {
     assertThat(new BoundedTail(log, 25, 1, () -> true).purgeTo(23)).isEqualTo(23);
     assertThat(new BoundedTail(log, 100, 1_000, () -> true).purgeTo(32)).isNegative();
