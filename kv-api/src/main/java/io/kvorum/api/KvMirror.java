@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
+import io.kvorum.api.internal.StoreLifeCycle;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -38,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>It follows or fails.</b> Reads throw while the replica refuses the mirror's watch, the
  * replica has failed, or a commit cannot be applied. The mirror keeps trying, and answers again
- * once it follows. While its replica is only cut off or closed, it answers, and its age grows.
+ * once it follows. While its replica is only cut off or closed, it answers, and its age grows. A
+ * mirror of a closed node or client takes no thread until {@link #moveTo}.
  *
  * <p>All readers share the values, so do not change them. If a value cannot be decoded, or is a
  * large one, a read of its key throws the same exception as {@link KvMap#get}.
@@ -545,7 +547,12 @@ public final class KvMirror<K, V> implements AutoCloseable {
             entries.isFull()
                 ? FULL_PAUSE_MILLIS
                 : failure == null ? PAUSE_MILLIS : FAILED_PAUSE_MILLIS;
-        threads.after(pause, KvMirror.this::follow);
+        if (GuardedKv.unguarded(map.kv()) instanceof StoreLifeCycle store
+            && store.isClosedForGood()) {
+          threads.leave(KvMirror.this); // until it is moved
+        } else {
+          threads.after(pause, KvMirror.this::follow);
+        }
         KvMirror.this.notifyAll();
       }
     }

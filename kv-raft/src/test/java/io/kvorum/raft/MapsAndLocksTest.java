@@ -21,6 +21,7 @@ import io.kvorum.api.internal.LockKeys;
 import io.kvorum.api.lock.HeldLock;
 import io.kvorum.api.lock.Lease;
 import io.kvorum.raft.internal.watch.Watches;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -196,6 +197,29 @@ class MapsAndLocksTest {
       assertThat(watched.next()).isEqualTo(written);
     }
     assertThat(watched.next()).isInstanceOf(UnavailableException.class);
+  }
+
+  @Test
+  void aMirrorOfAClosedNodeIsKeptByNoThreadAndFollowsAgainOnceItIsMoved() {
+    KvMirror<String, String> moved;
+    WeakReference<KvMirror<String, String>> forgotten;
+    try (KvNode own = KvNode.open(folder.resolve("left open"))) {
+      moved = map(own.kv(), "left/").mirror(9, PATIENCE);
+      forgotten = new WeakReference<>(map(own.kv(), "left/").mirror(9, PATIENCE));
+    }
+
+    try (KvMirror<String, String> mirror = moved) {
+      Awaitility.await()
+          .atMost(PATIENCE)
+          .until(
+              () -> {
+                System.gc();
+                return forgotten.get() == null;
+              });
+      map(kv, "left/").put("k", "v");
+      mirror.moveTo(map(kv, "left/"));
+      Awaitility.await().atMost(PATIENCE).until(() -> mirror.containsKey("k"));
+    }
   }
 
   @Test

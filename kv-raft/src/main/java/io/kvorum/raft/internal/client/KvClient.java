@@ -25,6 +25,7 @@ import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.LeaseLog;
+import io.kvorum.api.internal.StoreLifeCycle;
 import io.kvorum.raft.internal.client.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.Routing.Target;
@@ -51,6 +52,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -61,7 +63,7 @@ import org.jspecify.annotations.Nullable;
  * The replicated store with one timeout: checks each call, times it, and sends it to the groups
  * that hold its keys. A call for one group of many costs what it costs in a store of one group.
  */
-public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps {
+public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.Source, CallSteps {
 
   private static final byte[] NO_BYTES = {};
   private static final byte[] FIRST_KEY = {0};
@@ -73,6 +75,7 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
   private final Duration timeout;
   private final @Nullable Deadline end; // of the call whose steps this client makes
   private volatile @Nullable Set<KvClient> family; // redirected together; weak, and its own lock
+  private volatile BooleanSupplier mayBeRedirected = () -> false;
 
   KvClient(
       Router router,
@@ -769,14 +772,25 @@ public final class KvClient implements ReplicatedKv, LeaseLog.Source, CallSteps 
       synchronized (all) {
         derived.callLike(this);
         derived.family = all;
+        derived.mayBeRedirected = mayBeRedirected;
         all.add(derived);
       }
     }
     return derived;
   }
 
-  /** Allows {@link #redirect}; before the client is handed out. */
-  public void prepareRedirect() {
+  @Override
+  public boolean isClosedForGood() {
+    return !mayBeRedirected.getAsBoolean() && router.group().serving().isClosing();
+  }
+
+  /**
+   * Allows {@link #redirect}; before the client is handed out.
+   *
+   * @param isPossible false once the node is closed
+   */
+  public void prepareRedirect(BooleanSupplier isPossible) {
+    mayBeRedirected = isPossible;
     Set<KvClient> all = Collections.newSetFromMap(new WeakHashMap<>());
     all.add(this);
     family = all;

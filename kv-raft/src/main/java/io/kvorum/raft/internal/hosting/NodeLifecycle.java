@@ -145,7 +145,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
             () -> founder.replicas().further().isEmpty() && !founder.extension().dependsOnHistory(),
             call -> scheduler.start("kvorum-" + host.id() + "-join", () -> join(founder, call)));
     if (splitBrain.mayJoin()) {
-      founder.kv().prepareRedirect();
+      founder.kv().prepareRedirect(() -> !isClosing.get());
     }
     splitBrain.watch(first.seat().port().calls());
   }
