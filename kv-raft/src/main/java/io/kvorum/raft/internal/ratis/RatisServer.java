@@ -165,7 +165,7 @@ final class RatisServer implements Environment.Raft {
 
   @Override
   public void start(Peers nodes) {
-    heartbeats.start(node.id(), nodes::ask);
+    heartbeats.start(node.id(), nodes);
     node.scheduler()
         .every(
             Keepalive.PERIOD_NANOS,
