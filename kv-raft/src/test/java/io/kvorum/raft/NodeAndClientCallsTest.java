@@ -134,10 +134,16 @@ class NodeAndClientCallsTest {
   @Test
   void aNumberThatExpiresAtTheCommitCountsAsAbsent() {
     byte[] key = key("c");
-    long end = LogTime.after(groups.kv.put(key, key).timestamp(), 180_000);
-    Commit unused = groups.kv.write(List.of(Mutation.put(key, Codec.int64().encode(40L), end)));
-    groups.leap("c", end);
-    Router router = groups.replica("c").router();
+    ReplicatedKv kv = groups.node.kv(); // the time of this log reaches no other group
+    long end = LogTime.after(kv.put(key, key).timestamp(), 180_000);
+    Commit unused = kv.write(List.of(Mutation.put(key, Codec.int64().encode(40L), end)));
+    Router router = groups.node.groups().first().router();
+    Object unusedLeap =
+        router
+            .group()
+            .urgently(
+                new Request.Clock(end, Request.Clock.Kind.LEAP), router.scheduler().deadline(BOUND))
+            .join();
     for (long appliedTs : List.of(end - 1, end)) {
       OpenTransaction open =
           new OpenTransaction(
