@@ -63,6 +63,7 @@ public final class ClusterView {
   private final Set<String> impersonated = new TreeSet<>(); // another node answers in their place
   private final SortedMap<String, List<Configuration>> configurations = new TreeMap<>();
   private final boolean hasNewNode;
+  private final Map<String, String> firstVoters;
 
   /**
    * @param own the status of the node that has polled
@@ -95,6 +96,7 @@ public final class ClusterView {
       }
     }
     this.hasNewNode = isAnyNew;
+    this.firstVoters = findFirstVoters();
     for (NodeStatusProto status : statuses.values()) {
       status
           .getGroupsMap()
@@ -140,7 +142,7 @@ public final class ClusterView {
 
   /** The members of the first group, and all nodes that a group counts, with their addresses. */
   public SortedMap<String, String> nodes() {
-    SortedMap<String, String> nodes = new TreeMap<>(firstVoters());
+    SortedMap<String, String> nodes = new TreeMap<>(firstVoters);
     names().forEach(name -> nodes.putAll(voters(name)));
     catalog.groups().values().stream()
         .map(PlacementProto.Group::getIncoming)
@@ -281,7 +283,7 @@ public final class ClusterView {
   }
 
   /* This node's own log may name the voters of long ago. Earlier releases do not report theirs. */
-  private Map<String, String> firstVoters() {
+  private Map<String, String> findFirstVoters() {
     String source =
         leader(Layout.FIRST, members.keySet())
             .filter(leader -> replica(leader, Layout.FIRST).getVotersCount() > 0)
@@ -307,11 +309,12 @@ public final class ClusterView {
                     .findFirst());
   }
 
-  /* Release 0.3 reports no term. */
+  /* Release 0.3 reports no term. A replica may have failed before it has told anyone its term. */
   private boolean isDeposed(String group, ReplicaStatusProto leader) {
     return leader.getTerm() > 0
         && leader.getVotersMap().keySet().stream()
-            .anyMatch(voter -> replica(voter, group).getTerm() > leader.getTerm());
+            .map(voter -> replica(voter, group))
+            .anyMatch(voter -> !voter.hasFailure() && voter.getTerm() > leader.getTerm());
   }
 
   // ---- groups ----------------------------------------------------------------------------------
@@ -328,7 +331,7 @@ public final class ClusterView {
 
   private Layout.Group group(String name, Layout.Faults history) {
     boolean isFirst = name.equals(Layout.FIRST);
-    Set<String> voters = new TreeSet<>((isFirst ? firstVoters() : voters(name)).keySet());
+    Set<String> voters = new TreeSet<>((isFirst ? firstVoters : voters(name)).keySet());
     Set<String> replicas = isFirst ? members.keySet() : voters;
     String incoming = placed(name).getIncoming();
     return new Layout.Group(
@@ -393,7 +396,7 @@ public final class ClusterView {
     } else if (replica(leader, group.name()).getVotersCount() == 0) { // of an earlier release
       return replica(own.getId(), group.name()).getCaughtUp();
     }
-    return members.keySet().containsAll(firstVoters().keySet()); // else some were not asked
+    return members.keySet().containsAll(firstVoters.keySet()); // else some were not asked
   }
 
   /** The number of voters that a group should have. */

@@ -129,7 +129,8 @@ final class RepairTest {
   @Test
   void aReplicaThatHasFailedOnARunningNodeIsReplaced() {
     nodes.group("a", "n2", "n1", "n2", "n3");
-    nodes.replica("n1", "a", replica -> replica.setCaughtUp(false).setFailure("damaged"));
+    nodes.replica(
+        "n1", "a", replica -> replica.setCaughtUp(false).setTerm(3).setFailure("damaged"));
     assertThat(stepsWithin(300)).isEmpty();
     assertThat(stepsWithin(1)).containsExactly(step(Step.Kind.ADD, "a", "n4"));
     nodes.group("a", "n2", "n1", "n2", "n3", "n4");
