@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench;
 
+import io.kvorum.bench.age.ClearCommand;
+import io.kvorum.bench.age.CrowdCommand;
+import io.kvorum.bench.age.SoakCommand;
+import io.kvorum.bench.age.StartCommand;
 import io.kvorum.bench.apply.ApplyCommand;
 import io.kvorum.bench.backup.BackupCommand;
 import io.kvorum.bench.compare.CompareCommand;
@@ -31,8 +35,10 @@ import picocli.CommandLine.ParameterException;
     subcommands = {
       ApplyCommand.class,
       BackupCommand.class,
+      ClearCommand.class,
       CompareCommand.class,
       ContentionCommand.class,
+      CrowdCommand.class,
       FailoverCommand.class,
       FsmCommand.class,
       FsyncCommand.class,
@@ -42,6 +48,8 @@ import picocli.CommandLine.ParameterException;
       MetricsCommand.class,
       MirrorCommand.class,
       PageCommand.class,
+      SoakCommand.class,
+      StartCommand.class,
       StoreCommand.class,
       TlsCommand.class
     })

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
-import io.kvorum.bench.compare.LineChart.Series;
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.plot.Html;
+import io.kvorum.bench.plot.LineChart;
+import io.kvorum.bench.plot.LineChart.Series;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -4,13 +4,14 @@ package io.kvorum.bench.compare;
 import static java.util.stream.Collectors.joining;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.bench.compare.LineChart.Series;
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
+import io.kvorum.bench.plot.LineChart;
+import io.kvorum.bench.plot.LineChart.Series;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

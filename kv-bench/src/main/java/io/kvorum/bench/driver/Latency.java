@@ -8,7 +8,8 @@ import org.HdrHistogram.Histogram;
 /** Percentiles of a latency, in microseconds, with three significant digits. */
 public record Latency(double p50, double p90, double p99, double p999, double max) {
 
-  static Latency of(Histogram nanos) {
+  /** Of a histogram of nanoseconds. */
+  public static Latency of(Histogram nanos) {
     return new Latency(
         micros(nanos.getValueAtPercentile(50)),
         micros(nanos.getValueAtPercentile(90)),

@@ -14,6 +14,7 @@ import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.driver.RoundResult;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.peer.Probed;
+import io.kvorum.bench.plot.LineChart;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;

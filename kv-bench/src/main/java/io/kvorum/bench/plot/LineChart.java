@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.bench.compare;
+package io.kvorum.bench.plot;
 
-import io.kvorum.bench.plot.Html;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -9,12 +8,12 @@ import java.util.stream.DoubleStream;
 
 /**
  * A chart as SVG text: named steps along the bottom, a logarithmic scale up the side, one line for
- * each series, its name at its end. Written out by hand, as {@link io.kvorum.bench.plot.BarChart}
- * is: a drawing library needs the fonts of the machine.
+ * each series, its name at its end. Written out by hand, as {@link BarChart} is: a drawing library
+ * needs the fonts of the machine.
  *
  * @param steps along the bottom
  */
-record LineChart(String title, String unit, List<String> steps, List<Series> series) {
+public record LineChart(String title, String unit, List<String> steps, List<Series> series) {
 
   private static final int WIDTH = 560;
   private static final int HEIGHT = 330;
@@ -30,10 +29,10 @@ record LineChart(String title, String unit, List<String> steps, List<Series> ser
    * @param values one for each step; NaN where there is none
    * @param colour in CSS notation
    */
-  record Series(String name, List<Double> values, String colour) {}
+  public record Series(String name, List<Double> values, String colour) {}
 
   /** The element, to be put into a page. */
-  String svg() {
+  public String svg() {
     double lowest = all().filter(v -> v > 0).min().orElse(1);
     double highest = all().max().orElse(10);
     int bottomDecade = (int) Math.floor(Math.log10(lowest));
