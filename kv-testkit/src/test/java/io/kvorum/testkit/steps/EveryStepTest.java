@@ -48,6 +48,7 @@ final class EveryStepTest {
           "join | n4 syncs configuration 2 | power n1",
           "join, dead voter | n4 answers configuration 1 of n1 | power n4",
           "join, dead voter | n4 syncs configuration 2 | power n1",
+          "write, dead voter | n4 gets the write of n1 | power n1",
           "replacement | n3 syncs configuration 1 | restart n1",
           "purge | n3 answers the last part of n1 | cut n2");
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.steps;
 
+import io.kvorum.api.Commit;
 import io.kvorum.api.GroupMember.Role;
 import io.kvorum.api.KvException;
 import io.kvorum.raft.ClusterStatus;
@@ -60,6 +61,24 @@ enum Procedure {
     @Override
     boolean isDone(Trial trial, KvNode leader) {
       return has(leader, "n4", Role.VOTER) && trial.isReady("n4");
+    }
+  },
+
+  /** An ordinary write, after n4 has joined. The dead voter has missed the join too. */
+  WRITE("n3", four()) {
+    @Override
+    void prepare(Trial trial) {
+      trial.stopDeadVoter();
+      REPLACEMENT.prepare(trial);
+    }
+
+    @Override
+    void begin(Trial trial) {} // the load writes
+
+    @Override
+    boolean isDone(Trial trial, KvNode leader) {
+      Commit unused = leader.kv().put(new byte[] {'w'}, new byte[1]);
+      return true;
     }
   },
 
@@ -261,9 +280,11 @@ enum Procedure {
     trial.stop("n3");
     trial.write(1);
     // A new term begins a new file of the log, and only whole files are purged.
+    trial.onlyCandidate(null); // n2 may lose its office with the longer log
     trial.repeat("a new term", leader -> leader.transferLeadership("n2", CALL));
     trial.repeat("the first leader", leader -> leader.transferLeadership("n1", CALL));
     trial.write(writes);
+    trial.onlyCandidate("n1");
     AtomicLong index = new AtomicLong();
     trial.repeat("a checkpoint", leader -> index.set(leader.checkpoint(CALL).index()));
     return index.get();

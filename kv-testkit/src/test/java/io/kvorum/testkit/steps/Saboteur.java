@@ -90,7 +90,7 @@ final class Saboteur implements Network.Rules {
     return !down.contains(id);
   }
 
-  void onlyCandidate(String id) {
+  void onlyCandidate(@Nullable String id) {
     candidate = id;
   }
 
@@ -103,7 +103,7 @@ final class Saboteur implements Network.Rules {
   void arm(long firstIndex) {
     record.catchUp();
     isArmed = true;
-    steps = new Steps(firstIndex);
+    steps = new Steps(firstIndex, plan.procedure() == Procedure.WRITE);
   }
 
   /** Strikes no more, and returns the steps that it has seen. */

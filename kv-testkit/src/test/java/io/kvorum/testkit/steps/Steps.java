@@ -26,16 +26,23 @@ final class Steps {
       List.of("raft-meta.conf", "raft-meta", "IDENTITY", "PEERS");
 
   private final long firstIndex;
+  private final boolean followsWrite;
 
   // guarded by this
   private final Set<String> seen = new LinkedHashSet<>();
   private final Map<Long, String> configurations = new HashMap<>();
-  private final Map<String, String> unsynced = new HashMap<>(); // configuration, by replica
+  private final Map<String, String> unsynced = new HashMap<>(); // entry, by replica
   private final Map<String, Integer> counts = new HashMap<>();
+  private long writeIndex;
 
-  /** For a procedure whose entries begin at this index. */
-  Steps(long firstIndex) {
+  /**
+   * For a procedure whose entries begin at this index.
+   *
+   * @param followsWrite whether the first ordinary entry has steps too
+   */
+  Steps(long firstIndex, boolean followsWrite) {
     this.firstIndex = firstIndex;
+    this.followsWrite = followsWrite;
   }
 
   synchronized List<String> seen() {
@@ -59,7 +66,7 @@ final class Steps {
     if (request instanceof AppendEntriesRequestProto append) {
       String newest = null;
       for (LogEntryProto entry : append.getEntriesList()) {
-        newest = isNewConfiguration(entry) ? name(entry) : newest;
+        newest = hasSteps(entry) ? name(entry) : newest;
       }
       return newest;
     } else if (request instanceof RequestVoteRequestProto vote) {
@@ -94,7 +101,7 @@ final class Steps {
           return;
         }
         LogEntryProto entry = LogEntryProto.parseFrom(record);
-        if (isNewConfiguration(entry)) {
+        if (hasSteps(entry)) {
           unsynced.put(replica, name(entry));
         }
         in.skipRawBytes(Integer.BYTES);
@@ -107,8 +114,8 @@ final class Steps {
   /** The name of a completed fsync that is a new step; null for any other. */
   synchronized @Nullable String synced(String replica, String path) {
     if (isLog(path)) {
-      String configuration = unsynced.remove(replica);
-      return configuration == null ? null : once(replica + " syncs " + configuration);
+      String entry = unsynced.remove(replica);
+      return entry == null ? null : once(replica + " syncs " + entry);
     }
     String name = path.substring(path.lastIndexOf('/') + 1);
     for (String file : FILES) {
@@ -132,11 +139,19 @@ final class Steps {
     return path.contains("/current/log_");
   }
 
-  private boolean isNewConfiguration(LogEntryProto entry) {
-    return entry.hasConfigurationEntry() && entry.getIndex() >= firstIndex;
+  private boolean hasSteps(LogEntryProto entry) {
+    if (entry.getIndex() < firstIndex) {
+      return false;
+    } else if (followsWrite && writeIndex == 0 && entry.hasStateMachineLogEntry()) {
+      writeIndex = entry.getIndex();
+    }
+    return entry.hasConfigurationEntry() || entry.getIndex() == writeIndex;
   }
 
   private String name(LogEntryProto entry) {
+    if (!entry.hasConfigurationEntry()) {
+      return "the write";
+    }
     return configurations.computeIfAbsent(
         entry.getIndex(), index -> "configuration " + (configurations.size() + 1));
   }

@@ -102,9 +102,7 @@ final class Trial implements AutoCloseable {
     write(1);
     long applied = node("n1").appliedPosition().index();
     until("equal logs", () -> running().allMatch(one -> one.appliedPosition().index() >= applied));
-    if (plan.hasDeadVoter()) {
-      stop(procedure.deadVoter);
-    }
+    stopDeadVoter();
 
     saboteur.arm(applied + 1);
     procedure.begin(this);
@@ -198,7 +196,8 @@ final class Trial implements AutoCloseable {
     return witness.hasLed(id);
   }
 
-  void onlyCandidate(String id) {
+  /** Null lets every replica stand. */
+  void onlyCandidate(@Nullable String id) {
     saboteur.onlyCandidate(id);
   }
 
@@ -251,6 +250,13 @@ final class Trial implements AutoCloseable {
       if (!plan.hasDeadVoter() || !id.equals(procedure.deadVoter)) { // that one can take its time
         until("the end of " + id, closed::isDone);
       }
+    }
+  }
+
+  /** Does nothing in the variant without a dead voter. */
+  void stopDeadVoter() {
+    if (plan.hasDeadVoter()) {
+      stop(procedure.deadVoter);
     }
   }
 
