@@ -97,7 +97,7 @@ public final class NodeServices implements NodeExtension {
         first.dispatcher(),
         this,
         () -> describe.apply(poll()),
-        host.threads().users(),
+        host.threads().background(),
         host.scheduler());
   }
 
