@@ -270,6 +270,7 @@ class BucketBackupTest {
       ofNew.isLater = true;
       ContinuousBackup successor = node.keepBackups(next.path(), DAY);
       Commit last = kept(successor, node.kv().put(KEY, bytes("four")));
+      ofOld.isCut = true; // or its later writes would mend what this one has harmed
       delay.end().complete(null);
       until(() -> stalled.problem().isPresent());
 
@@ -373,7 +374,7 @@ class BucketBackupTest {
   }
 
   @Test
-  void aStoreThatIsSpreadGoesOnInItsFolder(@TempDir Path dir) {
+  void aStoreThatIsSpreadOrRestoredGoesOnInItsFolder(@TempDir Path dir) throws IOException {
     try (S3Folder bucket = server().folder("spread").open()) {
       Path folder = bucket.path();
       Commit before;
@@ -409,7 +410,13 @@ class BucketBackupTest {
       Commit unused = restore(folder, MvccStore.LATEST, dir.resolve("after"));
       try (KvNode node = open(dir.resolve("after"))) {
         assertThat(node.kv().withTimeout(PATIENCE).get(KEY)).isEqualTo(bytes("moved"));
+        String noted = Files.readString(folder.resolve("NEWEST"));
+        ClusterBackup backup = node.keepClusterBackups(folder, DAY);
+
+        until(() -> !noted.equals(Files.readString(folder.resolve("NEWEST"))));
+        assertThat(backup.problem()).isEmpty();
       }
+      assertThat(BackupFolder.verify(folder).problems()).isEmpty();
     }
   }
 
