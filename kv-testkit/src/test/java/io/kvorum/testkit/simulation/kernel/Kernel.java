@@ -77,6 +77,7 @@ public final class Kernel {
   public static synchronized Result run(long seed, Consumer<Kernel> main) {
     Agent.check();
     ProductLog.install();
+    Watchdog.prepare();
     Kernel kernel = new Kernel(seed);
     active = kernel;
     Thread thread = new Thread(() -> kernel.runMain(main), "main");

@@ -2,6 +2,8 @@
 package io.kvorum.testkit.simulation.kernel;
 
 import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /** Waits in real time for the end of a seed, and ends a seed whose thread keeps the turn. */
@@ -15,9 +17,27 @@ final class Watchdog {
   private static final long POLL_MILLIS = 100;
   private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
   private static boolean hasLostThread;
 
   private Watchdog() {}
+
+  /**
+   * Loads and links what a poll needs, before a seed runs. Linking beside a simulated thread would
+   * contend for the JDK's tables, and that thread would wait in the kernel for a wake-up from
+   * outside.
+   */
+  static void prepare() {
+    Thread self = Thread.currentThread();
+    long unusedTime = THREADS.getThreadCpuTime(Dispatcher.idOf(self));
+    Thread.State unusedState = self.getState();
+    try {
+      boolean unused = new CountDownLatch(1).await(1, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      self.interrupt();
+    }
+  }
 
   /** Whether a thread may still run outside the kernel. No further seed can be trusted then. */
   static boolean hasLostThread() {
@@ -37,7 +57,7 @@ final class Watchdog {
         blocked = 0;
         continue;
       }
-      long cpu = ManagementFactory.getThreadMXBean().getThreadCpuTime(Dispatcher.idOf(holder));
+      long cpu = THREADS.getThreadCpuTime(Dispatcher.idOf(holder));
       if (polls++ == 0) {
         cpuBefore = cpu;
       }
