@@ -85,11 +85,11 @@ final class Lists implements Workload, Watch.Events {
     Calls calls = new Calls(session);
     Runnable lastWrite =
         () -> {
-          require(client(session).append(calls, new TreeSet<>(NAMES)));
+          require(session, client(session).append(calls, new TreeSet<>(NAMES)));
           last = calls.all();
         };
     watch.finish(session, lastWrite, () -> NAMES.stream().allMatch(this::hasWatchedLast));
-    require(client(session).readAll(calls));
+    require(session, client(session).readAll(calls));
     Optional<String> flaw = history.flaw();
     load.check(flaw.isEmpty(), flaw::get);
   }
@@ -99,9 +99,9 @@ final class Lists implements Workload, Watch.Events {
         >= last.getOrDefault(name, List.of()).size();
   }
 
-  private static void require(Outcome outcome) {
+  private static void require(Session session, Outcome outcome) {
     if (outcome != Outcome.OK) {
-      throw new UnavailableException("a call on the lists was " + outcome, null);
+      throw new UnavailableException("a call on the lists was " + outcome, session.lastFailure());
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -41,6 +42,10 @@ final class Load {
 
   final Kernel kernel;
   final Random random;
+
+  /** For each open call of a quiet stretch, the task that fails the seed if the call is slow. */
+  final List<Future<?>> quietCalls = new ArrayList<>();
+
   private final Callers callers;
   private final List<Workload> workloads = new ArrayList<>();
 
@@ -90,12 +95,16 @@ final class Load {
   /**
    * Tells whether the cluster is whole, and free of faults and procedures. Calls must then succeed
    * quickly: at once if the load was quiet from before its start, otherwise after {@link
-   * #SETTLING_NANOS}.
+   * #SETTLING_NANOS}. The end of a quiet stretch waits for the calls that are under way.
    */
   void quiet(boolean isQuiet) {
     if (isQuiet) {
       quietFrom = Math.min(quietFrom, kernel.nanos() + (hasBeenLoud ? SETTLING_NANOS : 0));
     } else {
+      List<Future<?>> open = List.copyOf(quietCalls);
+      while (!open.stream().allMatch(Future::isDone)) {
+        kernel.sleep(20 * MILLI);
+      }
       quietFrom = Long.MAX_VALUE;
       hasBeenLoud = true;
     }

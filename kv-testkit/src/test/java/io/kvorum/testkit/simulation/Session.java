@@ -41,6 +41,7 @@ final class Session {
   private final Load load;
   private final Caller caller;
   private final int shortTimeoutPercent;
+  private @Nullable RuntimeException lastFailure;
 
   Session(Load load, Caller caller, int shortTimeoutPercent) {
     this.load = load;
@@ -55,6 +56,10 @@ final class Session {
 
   String name() {
     return caller.process.name();
+  }
+
+  @Nullable RuntimeException lastFailure() {
+    return lastFailure;
   }
 
   boolean hasCrashed() {
@@ -84,22 +89,26 @@ final class Session {
     long began = load.kernel.nanos();
     long paused = caller.process.pausedNanos();
     Future<?> alarm = isQuietSince(began) ? failIfSlow(name, began) : null;
+    if (alarm != null) {
+      load.quietCalls.add(alarm);
+    }
     RuntimeException failure = null;
     try {
       return guarded(name, () -> call.apply(caller.kv.withTimeout(Duration.ofMillis(millis))));
     } catch (RuntimeException e) {
       failure = e;
+      lastFailure = e;
       throw e;
     } finally {
       if (alarm != null) {
         alarm.cancel(false);
+        load.quietCalls.remove(alarm);
       }
       long took = load.kernel.nanos() - began - (caller.process.pausedNanos() - paused);
       judge(name, began, took, millis, failure);
     }
   }
 
-  /** The quiet stretch may be over before the call is. */
   private Future<?> failIfSlow(String name, long began) {
     return caller.process.after(
         QUIET_CALL_NANOS,
