@@ -130,7 +130,8 @@ public final class KvorumClient implements AutoCloseable {
   }
 
   /**
-   * Fails the calls that still wait, ends the watches, and closes the connections. Close leases
+   * Fails the calls that still wait, ends the watches, and closes the connections. Commits over
+   * several groups that have begun get a second to end, so that they leave no locks. Close leases
    * first, or their locks stay until they expire. The call is bounded and may be repeated.
    */
   @Override

@@ -99,6 +99,11 @@ public final class CatalogRoutes implements RouteSource, SpreadingWatch.Routes {
     return new CatalogRoutes(shards, first, subscriptions, true);
   }
 
+  /** Refuses further commits over several groups, and waits a second at most for the open ones. */
+  public void finishCommits() {
+    boolean unused = Waiting.untilDone(shards.openCommits().close(), 1, shards.scheduler());
+  }
+
   /** The router that follows these routes. */
   public Router router() {
     return router;

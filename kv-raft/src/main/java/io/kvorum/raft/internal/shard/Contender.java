@@ -128,6 +128,7 @@ final class Contender implements Committer<DistributedTransaction> {
             run.hasListener(),
             refusal -> ended(parts.values(), refusal),
             settled,
+            shards.openCommits(),
             deadline);
     sent = commit.sent();
     return commit.submit();

@@ -40,6 +40,7 @@ final class Shards implements AutoCloseable {
   private final Function<String, RemoteGroup> elsewhere;
   private final ToLongFunction<String> numbers;
   private final LockResolver lockResolver;
+  private final OpenCommits openCommits = new OpenCommits();
   private final TransactionRecovery recovery;
   private final Scheduler scheduler;
   private final Counts counts;
@@ -301,6 +302,10 @@ final class Shards implements AutoCloseable {
   /** For backups. */
   TimestampSource globalTimestamps() {
     return globalTimestamps;
+  }
+
+  OpenCommits openCommits() {
+    return openCommits;
   }
 
   Scheduler scheduler() {

@@ -86,6 +86,7 @@ final class TwoPhaseCommit {
   private final boolean needsTimestamp;
   private final Consumer<Outcome> refused;
   private final SettledBatches settled;
+  private final OpenCommits underWay;
   private final TransactionId id;
   private final Deadline deadline;
   private final Deadline waitEnd;
@@ -114,6 +115,7 @@ final class TwoPhaseCommit {
       boolean needsTimestamp,
       Consumer<Outcome> refused,
       SettledBatches settled,
+      OpenCommits underWay,
       Deadline deadline) {
     this.begun = deadline.ticker().nanos();
     this.parts = new LinkedHashMap<>(parts);
@@ -131,6 +133,7 @@ final class TwoPhaseCommit {
     this.needsTimestamp = needsTimestamp;
     this.refused = refused;
     this.settled = settled;
+    this.underWay = underWay;
     this.id = TransactionId.decidedBy(coordinator.number());
     this.deadline = deadline;
     this.waitEnd = deadline.atMost(LOCK_WAIT_MILLIS);
@@ -140,13 +143,8 @@ final class TwoPhaseCommit {
   /** Begins with the first step. */
   GroupWrites.Submitted submit() {
     CompletableFuture<Commit> commit =
-        prepare(canDecideAtOnce() ? participants : groups, 0)
-            .thenCompose(
-                all ->
-                    coordinatorsTs == 0 && lifeMillis.get() < LONG_LIFE_MILLIS
-                        ? prepare(List.of(coordinator), 0)
-                        : CompletableFuture.completedFuture(all))
-            .thenCompose(all -> decide(0))
+        underWay
+            .begin(this::prepareAndDecide)
             .whenComplete(
                 (done, error) -> {
                   sent.complete(false);
@@ -155,6 +153,16 @@ final class TwoPhaseCommit {
                           && CompletionCause.of(error) instanceof OutcomeUnknownException);
                 });
     return new GroupWrites.Submitted(deadline, this::giveUp, commit);
+  }
+
+  private CompletableFuture<Commit> prepareAndDecide() {
+    return prepare(canDecideAtOnce() ? participants : groups, 0)
+        .thenCompose(
+            all ->
+                coordinatorsTs == 0 && lifeMillis.get() < LONG_LIFE_MILLIS
+                    ? prepare(List.of(coordinator), 0)
+                    : CompletableFuture.completedFuture(all))
+        .thenCompose(all -> decide(0));
   }
 
   /** See {@link Committer#sent}. */
@@ -312,8 +320,8 @@ final class TwoPhaseCommit {
   private void abort() {
     for (Shard shard : groups) {
       if (mayBePrepared.contains(shard.name())) {
-        Object unused =
-            LockResolver.tell(shard.access(), id, false, coordinator.scheduler().deadline(SETTLE));
+        underWay.add(
+            LockResolver.tell(shard.access(), id, false, coordinator.scheduler().deadline(SETTLE)));
       }
     }
   }
@@ -384,7 +392,7 @@ final class TwoPhaseCommit {
   private void finishInDoubt() {
     mayBePrepared.remove(coordinator.name());
     Deadline settle = coordinator.scheduler().deadline(SETTLE);
-    CompletableFuture<Void> unused =
+    underWay.add(
         LockResolver.urgently(coordinator.access(), new Request.Abort(id), settle)
             .thenAccept(
                 reply -> {
@@ -395,7 +403,7 @@ final class TwoPhaseCommit {
                       || end instanceof Outcome.AlreadyAborted) {
                     abort();
                   }
-                });
+                }));
   }
 
   // ---- 3 -------------------------------------------------------------------------------------
@@ -423,9 +431,9 @@ final class TwoPhaseCommit {
       }
     }
     sent.complete(true);
-    CompletableFuture<Void> unused =
+    underWay.add(
         CompletableFuture.allOf(told.toArray(CompletableFuture<?>[]::new))
-            .thenRun(() -> settled.add(coordinator, id));
+            .thenRun(() -> settled.add(coordinator, id)));
     return highest;
   }
 

@@ -413,6 +413,10 @@ public final class RemoteCluster implements AutoCloseable {
   /** Ends its sessions and the pending calls. Bounded; a callback does not wait for itself. */
   @Override
   public void close() {
+    CatalogRoutes followed = routes;
+    if (followed != null && !closed) {
+      followed.finishCommits();
+    }
     synchronized (this) {
       if (closed) {
         return;
