@@ -15,10 +15,13 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.fsm.wire.TransactionRequest;
 import io.kvorum.raft.internal.client.GroupClient;
+import io.kvorum.raft.internal.hosting.NodeExtension;
+import io.kvorum.raft.internal.hosting.NodeLifecycle;
 import io.kvorum.raft.internal.replica.LocalGroup;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.shard.PieceUnderWay;
 import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.rocks.RocksMvccStore;
 import java.nio.file.Files;
@@ -26,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -104,10 +108,31 @@ class OldCatalogTest {
         late.start();
         assertThat(other.resolve("routes")).doesNotExist();
         node.groups().route(Routes.all("a"));
+        late.catalogChanged(); // the replica tells only the sharding of its own node
         Awaitility.await().atMost(BOUND).until(() -> Files.exists(other.resolve("routes")));
       } finally {
         late.close();
       }
+    }
+  }
+
+  @Test
+  void aReplicaTellsItsNodeOfANewCatalog(@TempDir Path dir) {
+    AtomicBoolean told = new AtomicBoolean();
+    NodeExtension listener =
+        new NodeExtension() {
+          @Override
+          public void catalogChanged() {
+            told.set(true);
+          }
+        };
+    try (NodeLifecycle<NodeExtension> running =
+        NodeLifecycle.start(
+            BuiltSettings.of(KvNode.builder().dataDir(dir)), (host, replicas) -> listener)) {
+      assertThat(
+              carryOut(running.node().replicas().first(), PieceUnderWay.defined(Routes.all("a"))))
+          .isInstanceOf(Outcome.Committed.class);
+      Awaitility.await().atMost(BOUND).untilTrue(told);
     }
   }
 
