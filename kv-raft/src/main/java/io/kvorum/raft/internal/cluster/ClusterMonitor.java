@@ -59,6 +59,8 @@ public final class ClusterMonitor implements FurtherGroups {
   private volatile boolean hasHeardEnough;
   private volatile boolean hasHeardAll;
   private volatile boolean isNew;
+  private boolean hasMissedNode;
+  private int calmPolls; // in a row, that have shown no repair
   private int polls;
 
   ClusterMonitor(Host host, Replicas replicas, Sharding sharding) {
@@ -276,10 +278,12 @@ public final class ClusterMonitor implements FurtherGroups {
     } else {
       heard.clear();
     }
-    if (isNew
-        && (view.nodes().keySet().stream().allMatch(view::hasAnswered)
-            || (isCaughtUp && !isRepairing(view)))) {
-      isNew = false;
+    // A group may lose its silent voter before it gets the successor.
+    hasMissedNode |= !view.nodes().keySet().stream().allMatch(view::hasAnswered);
+    if (isNew) {
+      // One view can miss a slow voter, or find the successor in the middle of its promotion.
+      calmPolls = isCaughtUp && !isRepairing(view) ? calmPolls + 1 : 0;
+      isNew = hasMissedNode && calmPolls < PATIENT_POLLS;
     }
     if (isCaughtUp) {
       Set<String> nodes = view.members().keySet();

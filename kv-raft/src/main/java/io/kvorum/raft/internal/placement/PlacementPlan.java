@@ -110,7 +110,7 @@ public final class PlacementPlan {
       return false;
     }
     return plan.lacksVoters(group)
-        ? plan.successor(group).isPresent()
+        ? group.incoming() != null || plan.successor(group).isPresent()
         : voters.stream().anyMatch(plan::isLost);
   }
 
