@@ -128,7 +128,11 @@ final class ModulesTest {
           // The types for users of backups are a facade of their implementation.
           .ignoreDependency(
               resideInAPackage("io.kvorum.raft.backup"),
-              resideInAPackage("io.kvorum.raft.internal.backup"));
+              resideInAPackage("io.kvorum.raft.internal.backup"))
+          // What maps and guards ask of Kvorum's own stores names types of the API, and is not
+          // promised.
+          .ignoreDependency(
+              resideInAPackage("io.kvorum.api"), resideInAPackage("io.kvorum.api.internal"));
 
   @ArchTest
   static final ArchRule NAMES_SAY_WHAT_A_CLASS_IS =

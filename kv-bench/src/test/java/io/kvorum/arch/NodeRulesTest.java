@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.arch;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
@@ -13,8 +16,10 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import io.kvorum.api.ReplicatedKv;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** One client and one protocol in kv-raft, and its API apart from the rest. */
@@ -25,6 +30,78 @@ final class NodeRulesTest {
       new ClassFileImporter()
           .withImportOption(new DoNotIncludeTests())
           .importPackages("io.kvorum.raft");
+
+  /** From the bottom up. A package uses only those of earlier lines. */
+  private static final List<String> LAYERS =
+      List.of(
+          "runtime log",
+          "protocol tls txn placement",
+          "legacy",
+          "rpc",
+          "raft clock",
+          "member submit read maintenance",
+          "watch blob",
+          "disk backup",
+          "health",
+          "client",
+          "service remote",
+          "node",
+          "replica ratis",
+          "hosting shard",
+          "cluster tool",
+          "groups");
+
+  @Test
+  void eachPackageUsesOnlyThoseBelowIt() {
+    List<String> upward =
+        RAFT.stream()
+            .filter(type -> layerOf(type).isPresent())
+            .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+            .filter(
+                use ->
+                    !use.getOriginClass()
+                        .getPackageName()
+                        .equals(use.getTargetClass().getBaseComponentType().getPackageName()))
+            .filter(
+                use ->
+                    layerOf(use.getTargetClass().getBaseComponentType()).orElse(-1)
+                        >= layerOf(use.getOriginClass()).orElseThrow())
+            .map(Dependency::getDescription)
+            .toList();
+    assertThat(upward).isEmpty();
+  }
+
+  /* Empty outside the internal packages. */
+  private static Optional<Integer> layerOf(JavaClass type) {
+    if (!type.getPackageName().startsWith(INTERNAL)) {
+      return Optional.empty();
+    }
+    String name = type.getPackageName().substring(INTERNAL.length());
+    return Optional.of(
+        IntStream.range(0, LAYERS.size())
+            .filter(i -> List.of(LAYERS.get(i).split(" ", -1)).contains(name))
+            .findFirst()
+            .orElseThrow(() -> new AssertionError("package " + name + " is in no layer")));
+  }
+
+  @Test
+  void onlyTheEntryPointsChooseRatis() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(INTERNAL + "ratis", INTERNAL + "log")
+        .should()
+        .dependOnClassesThat(
+            resideInAPackage("org.apache.ratis..")
+                .and(resideOutsideOfPackage("org.apache.ratis.thirdparty..")))
+        .check(RAFT);
+    classes()
+        .that()
+        .resideInAPackage(INTERNAL + "ratis")
+        .should()
+        .onlyHaveDependentClassesThat()
+        .resideInAnyPackage(INTERNAL + "ratis", "io.kvorum.raft")
+        .check(RAFT);
+  }
 
   @Test
   void thereIsOneClient() {
