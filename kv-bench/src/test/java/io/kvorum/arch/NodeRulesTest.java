@@ -35,8 +35,8 @@ final class NodeRulesTest {
   private static final List<String> LAYERS =
       List.of(
           "runtime log",
-          "protocol tls txn placement",
-          "legacy",
+          "protocol tls txn",
+          "legacy placement",
           "rpc",
           "raft clock",
           "member submit read maintenance",

@@ -31,6 +31,11 @@ public final class HeldCheckpoint implements AutoCloseable {
     return snapshot;
   }
 
+  /** The last entry that the checkpoint holds. */
+  public long index() {
+    return snapshot.getIndex();
+  }
+
   /**
    * The replica has everything up to this index. To be called from time to time with the same index
    * too: the call checks whether the disk still has room.

@@ -200,7 +200,7 @@ public final class BackupSource implements LogSource {
 
   private boolean hasCheckpoint(long index) {
     try (HeldCheckpoint newest = stateMachine.holdCheckpoint(HOLDER)) {
-      return newest != null && newest.snapshot().getIndex() >= index;
+      return newest != null && newest.index() >= index;
     }
   }
 
