@@ -102,7 +102,7 @@ final class Session {
     } finally {
       if (alarm != null) {
         alarm.cancel(false);
-        load.quietCalls.remove(alarm);
+        load.quietCalls.removeIf(Future::isDone);
       }
       long took = load.kernel.nanos() - began - (caller.process.pausedNanos() - paused);
       judge(name, began, took, millis, failure);
