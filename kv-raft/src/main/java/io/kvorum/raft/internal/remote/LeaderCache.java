@@ -377,7 +377,9 @@ public final class LeaderCache {
       String why =
           view != null
               ? "it is of another cluster"
-              : response.why().replace(node + " could not be reached: ", "");
+              : response.refusal().isPresent()
+                  ? response.why()
+                  : response.why().replace(node + " could not be reached: ", "");
       troubles.put(node, why);
       depose(node);
     }
