@@ -213,7 +213,8 @@ final class PlacementPlanTest {
       if (node(id).takesReplicas()
           && all().stream()
               .allMatch(group -> seen(group).survives(id) && !id.equals(group.incoming))) {
-        Presence presence = List.of(Presence.values()).get(random.nextInt(3));
+        Presence presence =
+            List.of(Presence.UP, Presence.AWAY, Presence.LOST).get(random.nextInt(3));
         set(id, presence, presence == Presence.UP);
       }
     }
