@@ -23,6 +23,7 @@ class NativeHandlesTest {
         .isTrue();
     assertThat(NativeHandles.list()).isEmpty();
     RocksMvccStore store = RocksMvccStore.open(dir, StoreOptions.defaults());
+    store.putAt(new byte[] {1}, new byte[] {1}, 1, 0);
     MvccSnapshot snapshot = store.snapshot();
     MvccCursor cursor = opensACursor(store);
     assertThat(NativeHandles.list())
@@ -45,6 +46,8 @@ class NativeHandlesTest {
   }
 
   private static MvccCursor opensACursor(RocksMvccStore store) {
-    return store.openCursor(KeyRange.all(), 1, false);
+    MvccCursor cursor = store.openCursor(KeyRange.all(), 1, false);
+    assertThat(cursor.next()).isTrue(); // the iterator opens at the first step
+    return cursor;
   }
 }

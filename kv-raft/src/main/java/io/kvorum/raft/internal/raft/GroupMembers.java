@@ -60,7 +60,7 @@ public final class GroupMembers {
     return union(List.of(now.leavingLearners(), now.learners(), now.leaving(), now.voters()));
   }
 
-  private static SortedMap<String, String> union(List<SortedMap<String, String>> parts) {
+  private static SortedMap<String, String> union(List<Map<String, String>> parts) {
     SortedMap<String, String> union = new TreeMap<>();
     parts.forEach(union::putAll);
     return union;

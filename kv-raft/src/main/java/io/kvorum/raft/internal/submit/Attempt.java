@@ -13,7 +13,6 @@ import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.NeverSentException;
-import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.observe.EntryTimes;
 import java.time.Duration;
 import java.util.Optional;
@@ -170,9 +169,5 @@ final class Attempt implements ProposalBatcher.Member {
       case INVALID -> owner.refused(this, new InvalidArgumentException(refused.why()), why);
       case OUTCOME_UNKNOWN -> owner.lost(this, why, null);
     }
-  }
-
-  private static @Nullable Throwable unwrap(@Nullable Throwable error) {
-    return error == null ? null : CompletionCause.of(error);
   }
 }

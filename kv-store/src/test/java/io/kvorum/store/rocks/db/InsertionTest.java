@@ -40,7 +40,8 @@ final class InsertionTest {
             Durability.of(SyncMode.NOSYNC),
             new FailStop(dir),
             true)) {
-      for (int step = 0; step < 2_000; step++) {
+      // Fewer deleted ranges than would have the memtable flushed.
+      for (int step = 0; step < 1_600; step++) {
         BatchRecords records = new BatchRecords();
         if (random.nextInt(4) == 0) {
           int from = random.nextInt(KEYS);
