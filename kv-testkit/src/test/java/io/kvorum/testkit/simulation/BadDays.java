@@ -29,7 +29,7 @@ final class BadDays {
 
   private record Day(String name, boolean needsPlacement, Runnable begin) {}
 
-  private static final Duration HEALING = Duration.ofSeconds(120);
+  private static final Duration HEALING = Duration.ofMinutes(2);
 
   private final Kernel kernel = Kernel.current();
   private final Random random = kernel.random();

@@ -18,7 +18,7 @@ import java.util.Random;
  */
 final class Scenario {
 
-  private static final Duration HEALING = Duration.ofSeconds(120);
+  private static final Duration HEALING = Duration.ofMinutes(2);
 
   private final Kernel kernel;
   private final Random random;

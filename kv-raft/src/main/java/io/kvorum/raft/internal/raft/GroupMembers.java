@@ -62,7 +62,7 @@ public final class GroupMembers {
 
   private static SortedMap<String, String> union(List<Map<String, String>> parts) {
     SortedMap<String, String> union = new TreeMap<>();
-    parts.forEach(union::putAll);
+    for (Map<String, String> part : parts) { union.putAll(part); }
     return union;
   }
 
