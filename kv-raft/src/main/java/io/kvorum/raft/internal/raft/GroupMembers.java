@@ -62,7 +62,9 @@ public final class GroupMembers {
 
   private static SortedMap<String, String> union(List<Map<String, String>> parts) {
     SortedMap<String, String> union = new TreeMap<>();
-    for (Map<String, String> part : parts) { union.putAll(part); }
+    for (Map<String, String> part : parts) {
+      union.putAll(part);
+    }
     return union;
   }
 

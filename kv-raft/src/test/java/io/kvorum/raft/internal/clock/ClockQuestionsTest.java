@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -35,7 +36,7 @@ final class ClockQuestionsTest {
             answers::keySet,
             (replica, question) -> {
               asked.add(replica);
-              return answers.get(replica);
+              return Objects.requireNonNull(answers.get(replica));
             },
             Scheduler.SYSTEM);
     questions.turn();

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.objectweb.asm.Type;
@@ -19,7 +20,7 @@ public final class Agent implements ClassFileTransformer {
   private static @Nullable Instrumentation instrumentation;
 
   /** The JVM ignores the exception of a transformer, and loads the class as it was. */
-  private static volatile @Nullable Throwable failure;
+  private static final AtomicReference<Throwable> FAILURE = new AtomicReference<>();
 
   private Agent() {}
 
@@ -44,8 +45,8 @@ public final class Agent implements ClassFileTransformer {
     if (instrumentation == null) {
       throw new IllegalStateException("the kernel runs only in a SimulationJvm");
     }
-    if (failure != null) {
-      throw new IllegalStateException("a class could not be rewritten", failure);
+    if (FAILURE.get() != null) {
+      throw new IllegalStateException("a class could not be rewritten", FAILURE.get());
     }
   }
 
@@ -76,7 +77,7 @@ public final class Agent implements ClassFileTransformer {
       }
       return ProductRewriter.applies(name) ? ProductRewriter.rewrite(name, bytes) : null;
     } catch (RuntimeException | Error e) {
-      failure = new LinkageError(name, e);
+      FAILURE.set(new LinkageError(name, e));
       return null;
     }
   }

@@ -104,7 +104,8 @@ public final class SeedRunner {
       System.out.println("failed seeds: " + failed);
       return false;
     }
-    List<String> missed = sums.keySet().stream().filter(what -> sums.get(what) == 0).toList();
+    List<String> missed =
+        sums.keySet().stream().filter(what -> sums.getOrDefault(what, 0L) == 0).toList();
     if (seeds >= SEEDS_FOR_ALL_PATHS && !missed.isEmpty()) {
       System.out.println("no seed has reached: " + missed);
       return false;

@@ -72,7 +72,8 @@ final class Applier {
                 "purge",
                 index -> {
                   purge.accept((Long) Objects.requireNonNull(index)[0]);
-                  return CompletableFuture.completedFuture(index[0]);
+                  Object purged = CompletableFuture.completedFuture(index[0]);
+                  return purged;
                 }));
     DivisionInfo info = fake(DivisionInfo.class, Map.of("isAlive", none -> group.isAlive()));
     RaftServer.Division division =

@@ -254,12 +254,15 @@ public final class SimNetwork {
   }
 
   private final class Socket implements Network.Connection {
+    private record Call(long number, ByteString request, CompletableFuture<ByteString> answer) {}
+
     private record Open(Connection answering, Pipe out, Pipe back) {}
 
     private final Endpoint caller;
     private final String address;
     private final Consumer<Throwable> ended;
-    private final Map<CompletableFuture<ByteString>, ByteString> unanswered = new LinkedHashMap<>();
+    private final Map<Long, Call> unanswered = new LinkedHashMap<>();
+    private long calls;
     private @Nullable Port port;
     private @Nullable Open open;
     private @Nullable Throwable end; // as the caller sees it
@@ -290,7 +293,7 @@ public final class SimNetwork {
                 new Pipe(this, found.endpoint(), caller));
         open = opened;
         sockets.add(this);
-        unanswered.forEach((answer, request) -> send(opened, request, answer));
+        unanswered.values().forEach(call -> send(opened, call));
       }
     }
 
@@ -303,25 +306,25 @@ public final class SimNetwork {
       if (end != null) {
         return CompletableFuture.failedFuture(new NeverSentException("the stream has ended", end));
       }
-      CompletableFuture<ByteString> answer = new CompletableFuture<>();
-      unanswered.put(answer, encoded);
+      Call call = new Call(++calls, encoded, new CompletableFuture<>());
+      unanswered.put(call.number, call);
       if (open != null) {
-        send(open, encoded, answer);
+        send(open, call);
       }
-      return answer;
+      return call.answer;
     }
 
-    private void send(Open on, ByteString request, CompletableFuture<ByteString> answer) {
+    private void send(Open on, Call call) {
       on.out.send(
           () -> {
             var unused =
-                RpcServer.answer(request, on.answering)
+                RpcServer.answer(call.request, on.answering)
                     .thenAccept(
                         bytes ->
                             on.back.send(
                                 () -> {
-                                  var unusedRequest = unanswered.remove(answer);
-                                  answer.complete(bytes);
+                                  unanswered.remove(call.number);
+                                  call.answer.complete(bytes);
                                 }));
           });
     }
@@ -343,9 +346,9 @@ public final class SimNetwork {
     private void end(Throwable why) {
       if (end == null) {
         end = why;
-        List<CompletableFuture<ByteString>> left = List.copyOf(unanswered.keySet());
+        List<Call> left = List.copyOf(unanswered.values());
         unanswered.clear();
-        left.forEach(answer -> answer.completeExceptionally(why));
+        left.forEach(call -> call.answer.completeExceptionally(why));
         ended.accept(why);
       }
     }

@@ -422,7 +422,7 @@ final class SimReplica implements RaftGroup, RaftVoter {
   // ---- elections -----------------------------------------------------------------------------
 
   private long randomTimeout() {
-    long millis =
+    int millis =
         electionMinMillis() + node.random().nextInt(electionMaxMillis() - electionMinMillis() + 1);
     return MILLISECONDS.toNanos(hasKnownLeader || !node.hasJustStarted() ? millis : millis / 4);
   }
