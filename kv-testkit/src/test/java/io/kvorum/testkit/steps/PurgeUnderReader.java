@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.steps;
 
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.internal.ratis.RatisGroup;
 import io.kvorum.raft.internal.replica.Replica;
@@ -31,11 +32,10 @@ final class PurgeUnderReader {
 
   PurgeUnderReader(KvNode leader, String follower) {
     try {
-      Field first = KvNode.class.getDeclaredField("first");
-      Method replica = first.getType().getDeclaredMethod("replica");
+      Method first = KvGroups.class.getDeclaredMethod("first");
       Field ofLog = RaftLogBase.class.getDeclaredField("lock");
-      AccessibleObject.setAccessible(new AccessibleObject[] {first, replica, ofLog}, true);
-      this.log = ((RatisGroup) ((Replica) replica.invoke(first.get(leader))).server()).log();
+      AccessibleObject.setAccessible(new AccessibleObject[] {first, ofLog}, true);
+      this.log = ((RatisGroup) ((Replica) first.invoke(leader.groups())).server()).log();
       this.lock = (ReentrantReadWriteLock) ofLog.get(log);
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("the log of a node is not where it was", e);
