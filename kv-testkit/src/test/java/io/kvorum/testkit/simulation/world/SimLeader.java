@@ -66,7 +66,7 @@ final class SimLeader {
     }
   }
 
-  /** A change of the members. Until {@code isStaged} its newcomers catch up. */
+  /** A change of the members. Until {@code isStaged} its new voters catch up. */
   private static final class Change {
     final SortedMap<String, String> voters;
     final SortedMap<String, String> learners;
@@ -452,7 +452,8 @@ final class SimLeader {
       findFollowers();
       begun.end.completeExceptionally(
           new RaftGroup.NeedsNewLeaderException(new IOException("a new member does not answer")));
-    } else if (newcomers.stream().allMatch(this::hasCaughtUp)) {
+    } else if (newcomers.stream()
+        .allMatch(each -> begun.learners.containsKey(each.name) || hasCaughtUp(each))) {
       begun.isStaged = true;
       RaftConfigurationProto now = log.members().getConfigurationEntry();
       appendMembers(
