@@ -131,12 +131,12 @@ class EveryGroupTest {
         new NodeListener() {
           @Override
           public void leaderChanged(Optional<String> leader) {
-            heard.put("first", leader);
+            heard.put(kind == Kind.FIRST ? "tested" : "", leader);
           }
 
           @Override
           public void groupLeaderChanged(String group, Optional<String> leader) {
-            heard.put(group, leader);
+            heard.put(group.equals("g") ? "tested" : "", leader);
           }
         };
     try (ThreeNodes nodes = new ThreeNodes(folder)) {
@@ -152,7 +152,7 @@ class EveryGroupTest {
         group = n1.groups().add("g", nodes.members(1));
       }
       group.kv().put(KEY, KEY);
-      await().atMost(PATIENCE).until(() -> Optional.of("n1").equals(heard.get(group.name())));
+      await().atMost(PATIENCE).until(() -> Optional.of("n1").equals(heard.get("tested")));
 
       group.addMember("n2", nodes.address(2), PATIENCE);
       assertThat(group.members()).containsOnlyKeys("n1", "n2");
@@ -162,7 +162,7 @@ class EveryGroupTest {
           .until(
               () -> {
                 group.transferLeadership("n2", PATIENCE);
-                return Optional.of("n2").equals(heard.get(group.name()));
+                return Optional.of("n2").equals(heard.get("tested"));
               });
 
       newcomer.replaceMember("n1", "n2", nodes.address(2), PATIENCE);

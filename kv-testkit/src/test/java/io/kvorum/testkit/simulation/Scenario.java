@@ -4,10 +4,13 @@ package io.kvorum.testkit.simulation;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.world.SimNetwork;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 
@@ -19,6 +22,8 @@ import java.util.Random;
 final class Scenario {
 
   private static final Duration HEALING = Duration.ofMinutes(2);
+
+  private static final Duration LONGEST_PREPARED = Duration.ofMillis(1_500);
 
   private final Kernel kernel;
   private final Random random;
@@ -61,7 +66,7 @@ final class Scenario {
     kernel.sleep(SECONDS.toNanos(1));
     load.quiet(true);
     load.start();
-    kernel.sleep(MILLISECONDS.toNanos(random.nextInt(8_000)));
+    stayQuiet(MILLISECONDS.toNanos(random.nextInt(12_000)));
     load.quiet(false);
     if (!isSpreadEarly) {
       operator.spread();
@@ -82,6 +87,27 @@ final class Scenario {
     }
     kernel.note("STOP");
     deployment.close();
+  }
+
+  /* Without a fault no transaction holds its locks for long, whatever its caller does. */
+  private void stayQuiet(long nanos) {
+    Map<TransactionId, Long> since = new HashMap<>();
+    for (long end = kernel.nanos() + nanos; kernel.nanos() < end; ) {
+      kernel.sleep(MILLISECONDS.toNanos(250));
+      for (Machine machine : deployment.machines) {
+        for (TransactionId id : Objects.requireNonNull(machine.life()).host.prepared()) {
+          if (kernel.nanos() - since.computeIfAbsent(id, first -> kernel.nanos())
+              > LONGEST_PREPARED.toNanos()) {
+            throw new AssertionError(
+                "a transaction is prepared at "
+                    + machine
+                    + " for over "
+                    + LONGEST_PREPARED
+                    + ", although there was no fault");
+          }
+        }
+      }
+    }
   }
 
   private void storm() {

@@ -13,6 +13,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.NodeProto.RequestProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -120,7 +122,13 @@ class WireTest {
       }
     }
     assertThat(kinds(REQUESTS))
-        .containsExactlyInAnyOrder(PeerRequest.class.getPermittedSubclasses());
+        .containsExactlyInAnyOrderElementsOf(records(PeerRequest.class).toList());
+  }
+
+  private static Stream<Class<?>> records(Class<?> type) {
+    return type.isSealed()
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(WireTest::records)
+        : Stream.of(type);
   }
 
   @Test

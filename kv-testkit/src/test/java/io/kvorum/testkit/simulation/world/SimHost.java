@@ -5,6 +5,8 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.api.SyncMode;
+import io.kvorum.fsm.interpret.StateReads;
+import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.node.Environment;
 import io.kvorum.raft.internal.node.GroupCalls;
 import io.kvorum.raft.internal.node.Host;
@@ -152,6 +154,11 @@ public final class SimHost implements Environment {
             save(directory, store);
           }
         });
+  }
+
+  /** The transactions that are prepared in any of its stores. */
+  public List<TransactionId> prepared() {
+    return stores.values().stream().flatMap(store -> StateReads.prepared(store).stream()).toList();
   }
 
   public boolean leadsAGroup() {
