@@ -22,6 +22,9 @@ final class FailureHistory {
   /** Silence beside a new node, and the failure of a copy, count after this time at the latest. */
   private static final long SHORT_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** The time between two views counts up to this. A node may have worked during a longer gap. */
+  private static final long LONGEST_GAP_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   private static final int COPY_DELAYS = 3;
   private static final long SHORTEST_COPY_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int MOST_DOUBLINGS = 10;
@@ -74,6 +77,7 @@ final class FailureHistory {
       groups.clear();
       elapsed = 0;
     }
+    elapsed = Math.min(elapsed, LONGEST_GAP_NANOS);
     for (String node : view.nodes().keySet()) {
       tally(nodes, node).count(!view.hasAnswered(node), now, elapsed, delay);
     }

@@ -56,6 +56,14 @@ final class RepairTest {
   }
 
   @Test
+  void twoRestartsAreNotOneOutageBecauseAnotherNodeHasLedBetweenThem() {
+    nodes.stop("n3");
+    assertThat(stepsWithin(5)).isEmpty();
+    seconds += 295; // n3 has come back, has led, and has stopped again
+    assertThat(stepsWithin(200)).isEmpty();
+  }
+
+  @Test
   void aLostNodeGetsItsVoteBackOnlyWhenItHasBeenSteady() {
     nodes.stop("n3");
     assertThat(stepsWithin(301)).isNotEmpty();
