@@ -338,6 +338,7 @@ final class RemoteFeed {
       }
     }
     // A member that is cut off would answer for ever, and have no news.
+    leaderCache.refreshIdle();
     boolean isOld = scheduler.nanos() - from.openedNanos >= BESIDE_LEADER_NANOS;
     if (result.getHandle() == 0 || (isOld && leaderCache.isSuperseded(from.member))) {
       end(from);

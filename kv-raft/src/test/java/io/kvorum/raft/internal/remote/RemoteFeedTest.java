@@ -49,11 +49,13 @@ final class RemoteFeedTest {
   private final FeedCalls member =
       new FeedCalls(idle::feed, store.waiters, Duration.ofHours(1), tasks::add, scheduler);
   private final Callers callers = new Callers(this::answer);
-  private final Failover members = ThreeMembers.that(this::send, scheduler);
+  private String leader = "n1";
+  private final Failover members = ThreeMembers.that(this::send, () -> leader, scheduler);
   private final RemoteFeed feed = new RemoteFeed(members);
   private Caller connection = callers.accept(PeerIdentity.TRUSTED);
   private boolean isOldMember;
   private int sent;
+  private String lastAsked = "";
 
   @AfterEach
   void close() {
@@ -74,6 +76,7 @@ final class RemoteFeedTest {
 
   private CompletableFuture<PeerAnswer> send(String to, CallProto call) {
     sent++;
+    lastAsked = to;
     Caller over = connection;
     CompletableFuture<PeerAnswer> end = new CompletableFuture<>();
     Runnable disown = over.own(() -> end.completeExceptionally(new KvException("connection lost")));
@@ -200,6 +203,22 @@ final class RemoteFeedTest {
     settle();
     assertThat(wait.woken()).isCompleted();
     assertThat(wait.quietTo().getAsLong()).isBetween(passed, put - 1);
+  }
+
+  @Test
+  void aProcessThatOnlyWatchesLeavesADeposedLeaderThatStillAnswers() {
+    ChangeWait wait = watches(1).get(0);
+    pass(4);
+    assertThat(lastAsked).isEqualTo("n1");
+
+    leader = "n2";
+    pass(15);
+
+    assertThat(lastAsked).isEqualTo("n2");
+    assertThat(wait.woken()).isNotDone();
+    store.put("w/0", "v");
+    settle();
+    assertThat(wait.woken()).isCompleted();
   }
 
   @Test

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /** The members n1, n2 and n3 of a group, of which n1 leads, as n4 sees them. */
 final class ThreeMembers {
@@ -30,11 +31,21 @@ final class ThreeMembers {
    */
   static Failover that(
       BiFunction<String, CallProto, CompletableFuture<PeerAnswer>> answers, Scheduler scheduler) {
+    return that(answers, () -> "n1", scheduler);
+  }
+
+  /**
+   * @param leader names the member that leads now
+   */
+  static Failover that(
+      BiFunction<String, CallProto, CompletableFuture<PeerAnswer>> answers,
+      Supplier<String> leader,
+      Scheduler scheduler) {
     Peers links =
         (member, request) ->
             request instanceof PeerRequest.Call call
                 ? answers.apply(member, call.call())
-                : CompletableFuture.completedFuture(asSeenBy(member));
+                : CompletableFuture.completedFuture(asSeenBy(member, leader.get()));
     return new Failover(
         new LeaderCache(new UUID(0, 0), links, () -> Set.copyOf(NAMES), null, scheduler),
         links,
@@ -43,7 +54,7 @@ final class ThreeMembers {
         Optional::empty);
   }
 
-  private static PeerAnswer asSeenBy(String self) {
+  private static PeerAnswer asSeenBy(String self, String leader) {
     TreeMap<String, GroupMember> all = new TreeMap<>();
     for (String name : NAMES) {
       all.put(
@@ -52,7 +63,7 @@ final class ThreeMembers {
               name,
               name + ":1",
               GroupMember.Role.VOTER,
-              name.equals("n1"),
+              name.equals(leader),
               true,
               OptionalLong.empty(),
               Optional.empty()));
