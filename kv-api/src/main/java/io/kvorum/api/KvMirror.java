@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.api;
 
-import io.kvorum.api.internal.life.StoreLifeCycle;
+import io.kvorum.api.internal.StoreLifeCycle;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.testkit.simulation;
 
-
 /** Calls on keys of their own, and the promises that their results must keep. */
 interface Workload {
 

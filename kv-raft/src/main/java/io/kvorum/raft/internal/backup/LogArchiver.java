@@ -181,6 +181,7 @@ public final class LogArchiver extends ContinuousBackup {
     Instant now = scheduler.now();
     boolean isCurrent = source.isReady();
     Commit applied = source.applied();
+    check.run(); // again: keys may have left the group during a full backup
     while (current.last().index() < applied.position().index()) {
       progress.step();
       LogReplay.Entry entry = source.entry(current.last().index() + 1);

@@ -25,7 +25,7 @@ import io.kvorum.api.Update;
 import io.kvorum.api.UpdateResult;
 import io.kvorum.api.internal.CallSteps;
 import io.kvorum.api.internal.LeaseLog;
-import io.kvorum.api.internal.life.StoreLifeCycle;
+import io.kvorum.api.internal.StoreLifeCycle;
 import io.kvorum.raft.internal.client.GroupReads.Scanned;
 import io.kvorum.raft.internal.client.Routing.Piece;
 import io.kvorum.raft.internal.client.Routing.Target;

@@ -309,6 +309,8 @@ public final class ClusterMonitor implements FurtherGroups {
     return (leader == null || view.replica(leader, Layout.FIRST).getVotersCount() > 0)
         && !view.catalog().content().getPaused()
         && Planner.obstacle(view, first).isEmpty()
-        && layout.all().stream().anyMatch(group -> PlacementPlan.isRepairing(layout, group));
+        && layout.all().stream()
+            .filter(view::hasWorkingMajority)
+            .anyMatch(group -> PlacementPlan.isRepairing(layout, group));
   }
 }

@@ -348,6 +348,15 @@ public final class ClusterView {
             history.failedCopies()));
   }
 
+  /** Whether a majority of the voters answers, and has not failed. No repair goes without one. */
+  boolean hasWorkingMajority(Layout.Group group) {
+    return select(
+                group.voters(),
+                node -> hasAnswered(node) && !replica(node, group.name()).hasFailure())
+            .size()
+        > group.voters().size() / 2;
+  }
+
   private static Set<String> select(Set<String> nodes, Predicate<String> test) {
     return nodes.stream().filter(test).collect(Collectors.toCollection(TreeSet::new));
   }

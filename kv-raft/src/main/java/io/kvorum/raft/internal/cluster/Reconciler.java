@@ -224,9 +224,9 @@ public final class Reconciler {
   private void followRoutes(HostedReplica hosted) {
     String name = hosted.name();
     Lineage lineage = hosted.lineage();
-    if ((sharding.isRetired(name) || sharding.forks().isOutdated(name, lineage))
-        && !wasNeverRouted(hosted)) {
-      discard(hosted);
+    boolean isOutdated = sharding.forks().isOutdated(name, lineage);
+    if ((sharding.isRetired(name) || isOutdated) && !wasNeverRouted(hosted)) {
+      discard(hosted, isOutdated);
     } else if (hosted.failure().isEmpty()) {
       sharding.forks().note(name, lineage);
     }
@@ -240,14 +240,13 @@ public final class Reconciler {
   }
 
   /* A replica of an older history may have writes that the group has lost, so its data are kept. */
-  private void discard(HostedReplica hosted) {
+  private void discard(HostedReplica hosted, boolean isOutdated) {
     String name = hosted.name();
     replicas.runExclusively(
         () -> {
           if (replicas.isClosed() || !replicas.further().containsValue(hosted)) {
             return;
-          } else if (!sharding.isRetired(name)
-              && sharding.forks().isOutdated(name, hosted.lineage())) {
+          } else if (!sharding.isRetired(name) && isOutdated) {
             LOG.warn(
                 "{}: group {} was recovered or restored; its old replica is set aside",
                 host.id(),
@@ -324,7 +323,7 @@ public final class Reconciler {
     if (own.behind().isEmpty() || isNamesake) {
       return;
     } else if (PlacementPlan.mayDiscard(group, host.id(), host.settings().replicas())) {
-      discard(own);
+      discard(own, sharding.forks().isOutdated(own.name(), own.lineage()));
     } else if (own.started().filter(replica -> !replica.hasTakenPart()).isPresent()
         && worksWithoutSelf(group)) {
       endCancelledCopy(own.name());

@@ -93,6 +93,14 @@ final class RepairTest {
     assertThat(isRepairing("n1", "n2", "n3")).as("nothing can be done").isFalse();
   }
 
+  @Test
+  void aNewNodeDoesNotWaitForAGroupWithASilentAndAFailedVoter() {
+    nodes.group("a", "n2", "n1", "n2", "n3").stop("n3");
+    assertThat(nodes.view().hasWorkingMajority(nodes.view().group("a"))).isTrue();
+    nodes.replica("n1", "a", replica -> replica.setCaughtUp(false).setFailure("damaged"));
+    assertThat(nodes.view().hasWorkingMajority(nodes.view().group("a"))).isFalse();
+  }
+
   private boolean isRepairing(String... voters) {
     Layout layout = nodes.group("a", "n1", voters).view().layout(List.of("a"));
     return PlacementPlan.isRepairing(layout, layout.groups().get(0));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.kvorum.api.internal.life;
+package io.kvorum.api.internal;
 
 /** A {@link io.kvorum.api.ReplicatedKv} that can tell its end from an outage. */
 public interface StoreLifeCycle {
