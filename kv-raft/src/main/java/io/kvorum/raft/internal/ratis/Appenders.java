@@ -68,6 +68,9 @@ import org.jspecify.annotations.Nullable;
  * a replica cannot stand, and its vote may be needed. With the longest log it would refuse that
  * vote.
  *
+ * <p>They repeat the last entry if its answer was lost. Ratis goes on behind the appends of a
+ * broken stream, and a heartbeat confirms no entry. A new leader would never become ready.
+ *
  * <p>They read the log themselves, with {@link LogBatch}. A purge would end Ratis's reading, and
  * the appender with it.
  *
@@ -391,6 +394,9 @@ public final class Appenders implements RpcType {
       if (waits && millis > 0) {
         return null;
       }
+      if (millis <= 0) {
+        recoverLostAnswer();
+      }
       AppendEntriesRequestProto append =
           heartbeat || millis <= 0
               ? super.newAppendEntriesRequest(callId, true)
@@ -405,6 +411,19 @@ public final class Appenders implements RpcType {
         notice.sent(append.getLeaderCommit(), append.getEntriesCount() > 0, Ticker.SYSTEM.nanos());
       }
       return stamped(append);
+    }
+
+    /* Under Ratis's lock of the next index. A follower refuses an entry that it has committed. */
+    private void recoverLostAnswer() {
+      FollowerInfo follower = getFollower();
+      long last = follower.getNextIndex() - 1;
+      if (matchIndex() >= last || hasAppendEntries() || hasPendingDataRequests()) {
+        return;
+      } else if (last > getRaftLog().getLastCommittedIndex()) {
+        follower.setNextIndex(last);
+      } else if (follower.getCommitIndex() >= last && follower.updateMatchIndex(last)) {
+        getLeaderState().onFollowerSuccessAppendEntries(follower);
+      }
     }
 
     /* Null if there are none, or the log does not reach the follower any more. */

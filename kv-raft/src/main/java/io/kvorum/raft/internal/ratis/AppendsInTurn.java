@@ -14,6 +14,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -57,7 +58,9 @@ import org.slf4j.LoggerFactory;
  * that the checkpoint is installed.
  *
  * <p>Ratis also takes the members from a part that it refuses. So a late part of a deposed leader
- * reaches Ratis without the members.
+ * reaches Ratis without the members, and so does a part of a checkpoint that the log holds. An
+ * order to stand for election waits for its turn too, because the members may be wrong until an
+ * append has returned.
  *
  * <p>Each group has a turn of its own, so that a group with a slow disk holds up no other. A
  * message for a group that is not here goes to Ratis, which refuses it.
@@ -83,6 +86,9 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
 
     /** Marks the entries up to this index as committed. The log holds them, fsynced. */
     void commit(long index);
+
+    /** Runs Ratis's append of the entries from this index on; see {@link LogConfigurations}. */
+    void append(long first, Runnable append);
 
     /** How many appends have been begun for a leader and have not ended, a cut included. */
     int appendsUnderWay();
@@ -173,24 +179,41 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
       @Override
       public void onMessage(Q message) {
         Turn turn = turnOf(message);
-        if (turn == null || !changesTheLog(message)) {
+        if (turn == null) {
           super.onMessage(message);
           return;
         }
         turn.lock.lock();
         try {
           // A dropped message is the last of its stream: the next is asked for behind this call.
-          if (mayGoOn(message, call, turn)) {
-            if (message instanceof InstallSnapshotRequestProto part) {
-              commitWhatIsHeld(part, turn.log);
-              SnapshotChunkProto chunk = part.getSnapshotChunk();
-              turn.parts.beforePart(
-                  chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
-            }
-            super.onMessage(withoutOldMembers(message, turn.log));
+          if (message instanceof StartLeaderElectionRequestProto) {
+            super.onMessage(message);
+          } else if (mayGoOn(message, call, turn)) {
+            handOn(message, turn.parts, Objects.requireNonNull(turn.log));
           }
         } finally {
           turn.lock.unlock();
+        }
+      }
+
+      private void handOn(Q message, Parts parts, Log log) {
+        if (message instanceof InstallSnapshotRequestProto part) {
+          commitWhatIsHeld(part, log);
+          SnapshotChunkProto chunk = part.getSnapshotChunk();
+          parts.beforePart(chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
+          super.onMessage(withoutOldMembers(message, log));
+        } else {
+          append(((AppendEntriesRequestProto) message).getEntries(0).getIndex(), message, log);
+        }
+      }
+
+      private void append(long first, Q message, Log log) {
+        try {
+          log.append(first, () -> super.onMessage(message));
+        } catch (IllegalStateException e) {
+          if (log.isAlive()) { // else the log is closed, and the stream ends with the server
+            throw e;
+          }
         }
       }
     };
@@ -202,31 +225,30 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
         .equals(call.getMethodDescriptor().getFullMethodName());
   }
 
+  /* Null for a message that waits for no turn, such as a heartbeat. */
   private @Nullable Turn turnOf(Object message) {
-    RaftRpcRequestProto request =
-        message instanceof AppendEntriesRequestProto append
-            ? append.getServerRequest()
-            : message instanceof InstallSnapshotRequestProto part ? part.getServerRequest() : null;
+    RaftRpcRequestProto request = null;
+    if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
+      request = append.getServerRequest();
+    } else if (message instanceof InstallSnapshotRequestProto part) {
+      request = part.getServerRequest();
+    } else if (message instanceof StartLeaderElectionRequestProto order) {
+      request = order.getServerRequest();
+    }
     return request == null ? null : turns.get(request.getRaftGroupId().getId());
   }
 
   /* Under the turn's lock: no entry of a later leader comes between this check and Ratis's work. */
   @SuppressWarnings("unchecked") // a part stays a part
-  private static <Q> Q withoutOldMembers(Q message, @Nullable Log current) {
+  private static <Q> Q withoutOldMembers(Q message, Log current) {
     return message instanceof InstallSnapshotRequestProto part
-            && current != null
-            && part.getLeaderTerm() < current.term()
+            && (part.getLeaderTerm() < current.term() || holdsItsLast(part, current))
         ? (Q) part.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
         : message;
   }
 
-  private static boolean changesTheLog(Object message) {
-    return message instanceof InstallSnapshotRequestProto
-        || (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0);
-  }
-
-  private static void commitWhatIsHeld(InstallSnapshotRequestProto part, @Nullable Log current) {
-    if (current != null && holdsItsLast(part, current)) {
+  private static void commitWhatIsHeld(InstallSnapshotRequestProto part, Log current) {
+    if (holdsItsLast(part, current)) {
       current.commit(part.getSnapshotChunk().getTermIndex().getIndex());
     }
   }

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.LifeCycle;
@@ -20,8 +21,8 @@ import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The role, term, vote and election timer of a Ratis server, by reflection. All names are looked up
- * at once, so a replica does not start on a Ratis that is built otherwise.
+ * The role, term, vote, configuration and election timer of a Ratis server, by reflection. All
+ * names are looked up at once, so a replica does not start on a Ratis that is built otherwise.
  *
  * <p>The timer's methods are for any thread. The others run in {@link #exclusively}.
  */
@@ -51,6 +52,7 @@ final class RatisElection {
   private final Method grantVote;
   private final Method persistMetadata;
   private final Method checkLeadership;
+  private final Method setRaftConf;
 
   private volatile boolean isHeld; // written under this
   private volatile Object lastCandidacy = new Object();
@@ -98,6 +100,7 @@ final class RatisElection {
       grantVote = RatisInternals.method(state.getClass(), "grantVote", RaftPeerId.class);
       persistMetadata = RatisInternals.method(state.getClass(), "persistMetadata");
       checkLeadership = RatisInternals.method(office, "checkLeadership");
+      setRaftConf = RatisInternals.method(state.getClass(), "setRaftConf", RaftConfiguration.class);
     } catch (ReflectiveOperationException | RuntimeException e) {
       throw new IOException(
           "the Ratis on the class path is not the version that Kvorum was built with: " + e, e);
@@ -238,6 +241,11 @@ final class RatisElection {
     } catch (IllegalStateException e) {
       throw e.getCause() instanceof IOException cause ? cause : new IOException(e);
     }
+  }
+
+  /** Adds a configuration to those that the server knows. The newest one counts. Any thread. */
+  void setConfiguration(RaftConfiguration configuration) {
+    call(setRaftConf, state, configuration);
   }
 
   private static Object read(Field field, Object owner) {

@@ -222,6 +222,11 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   }
 
   @Override
+  public void append(long first, Runnable append) {
+    new LogConfigurations(division, election).keepAcross(first, append);
+  }
+
+  @Override
   public int appendsUnderWay() {
     return election.appendsUnderWay();
   }

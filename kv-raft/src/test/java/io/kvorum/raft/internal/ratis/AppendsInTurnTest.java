@@ -57,6 +57,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real follower, and the test as its leader, whose second stream repeats what the first sent. */
 @Timeout(60)
@@ -237,6 +239,78 @@ final class AppendsInTurnTest {
 
     assertThat(answer.getResult()).isEqualTo(InstallSnapshotResult.NOT_LEADER);
     assertThat(server.getDivision(GROUP).getRaftConf().getCurrentPeers()).hasSize(2);
+  }
+
+  /** The controls are what Ratis does by itself. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void membersThatComeWithATruncationCount(boolean isControl) throws Exception {
+    start(isControl ? null : appends(LONG_MILLIS, NO_PARTS));
+    send(TERM, null, entries(TERM, 0, 3)).get();
+
+    send(TERM + 1, at(TERM, 0), List.of(threeMembers(TERM + 1, 1))).get();
+
+    assertMembers(isControl ? 2 : 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void membersBehindARepeatedEntryCount(boolean isControl) throws Exception {
+    start(isControl ? null : appends(LONG_MILLIS, NO_PARTS));
+    append().get();
+    send(TERM, at(TERM, 0), List.of(threeMembers(TERM, 1))).get();
+
+    append().get();
+
+    assertMembers(isControl ? 2 : 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void membersThatCameWithACheckpointCountUntilTheLogReachesThem(boolean isControl)
+      throws Exception {
+    start(isControl ? null : appends(LONG_MILLIS, NO_PARTS));
+    send(part(TERM, at(TERM, 7)).toBuilder()
+            .setLastRaftConfigurationLogEntryProto(threeMembers(TERM, 9))
+            .build())
+        .get();
+
+    append().get();
+
+    assertMembers(isControl ? 2 : 3);
+    send(TERM, at(TERM, 0), entries(TERM, 1, 9)).get(); // the log has no such members after all
+    assertMembers(2);
+  }
+
+  @Test
+  void membersBehindACheckpointThatTheLogHoldsCount() throws Exception {
+    start(appends(LONG_MILLIS, NO_PARTS));
+    append().get();
+    send(TERM, at(TERM, 0), List.of(threeMembers(TERM, 1))).get();
+    LogEntryProto.Builder older = threeMembers(TERM, 0).toBuilder();
+    older.getConfigurationEntryBuilder().removePeers(2);
+
+    send(part(TERM, at(TERM, 0)).toBuilder().setLastRaftConfigurationLogEntryProto(older).build())
+        .get();
+
+    assertMembers(3);
+  }
+
+  private static LogEntryProto threeMembers(long term, long index) {
+    LogEntryProto.Builder entry = LogEntryProto.newBuilder().setTerm(term).setIndex(index);
+    for (RaftPeerId id : List.of(SELF, LEADER, RaftPeerId.valueOf("n3"))) {
+      entry.getConfigurationEntryBuilder().addPeers(peer(id).getRaftPeerProto());
+    }
+    return entry.build();
+  }
+
+  /* The answer to an append may leave before the follower has returned from it. */
+  private void assertMembers(int count) {
+    Awaitility.await()
+        .untilAsserted(
+            () ->
+                assertThat(server.getDivision(GROUP).getRaftConf().getCurrentPeers())
+                    .hasSize(count));
   }
 
   @Test

@@ -74,6 +74,11 @@ class BrokenStreamsTest {
     public void commit(long index) {}
 
     @Override
+    public void append(long first, Runnable append) {
+      append.run();
+    }
+
+    @Override
     public int appendsUnderWay() {
       return 0;
     }
