@@ -68,7 +68,7 @@ public final class BackupKeeper extends ClusterBackup {
   private volatile @Nullable Archiver archiver;
   private volatile @Nullable KvException problem;
   private volatile @Nullable KvException pruningProblem;
-  private volatile boolean isPruning;
+  private volatile @Nullable Worker pruning; // the newest
 
   // Confined to the worker.
   private BackupStorage.@Nullable Lock lock;
@@ -267,11 +267,17 @@ public final class BackupKeeper extends ClusterBackup {
   /* In a thread of its own: verifying the oldest backup that stays may take hours. */
   private void pruneIfDue() {
     Retention limits = retention;
-    if (limits != null && !isPruning && scheduler.nanos() - pruneNanos >= 0) {
+    if (limits != null && hasPruningEnded(0) && scheduler.nanos() - pruneNanos >= 0) {
       pruneNanos = scheduler.nanos() + Math.min(PRUNE_NANOS, TimeUnit.NANOSECONDS.convert(every));
-      isPruning = true;
-      scheduler.start("kvorum-" + node + "-backup-pruning", () -> prune(limits));
+      Worker next = scheduler.worker("kvorum-" + node + "-backup-pruning", () -> prune(limits));
+      next.start();
+      pruning = next;
     }
+  }
+
+  private boolean hasPruningEnded(long waitSeconds) {
+    Worker newest = pruning;
+    return newest == null || newest.awaitEnd(waitSeconds, TimeUnit.SECONDS);
   }
 
   private void prune(Retention limits) {
@@ -286,8 +292,6 @@ public final class BackupKeeper extends ClusterBackup {
         LOG.warn("{}: {} was not pruned: {}", node, folder, DiskError.reason(e));
         pruningProblem = known(e);
       }
-    } finally {
-      isPruning = false;
     }
   }
 
@@ -319,5 +323,8 @@ public final class BackupKeeper extends ClusterBackup {
   public void close() {
     worker.stop();
     boolean unused = worker.awaitEnd(isKeeper() ? CLOSE_SECONDS : 1, TimeUnit.SECONDS);
+    if (!hasPruningEnded(CLOSE_SECONDS)) {
+      LOG.warn("{}: closes while {} is still being pruned, which harms no backup", node, folder);
+    }
   }
 }
