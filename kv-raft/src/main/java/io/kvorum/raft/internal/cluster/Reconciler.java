@@ -326,7 +326,7 @@ public final class Reconciler {
       discard(own, sharding.forks().isOutdated(own.name(), own.lineage()));
     } else if (own.started().filter(replica -> !replica.hasTakenPart()).isPresent()
         && worksWithoutSelf(group)) {
-      endCancelledCopy(own.name());
+      endCancelledCopy(own);
     }
   }
 
@@ -338,13 +338,17 @@ public final class Reconciler {
    * The copy keeps the next node from joining. The leader may still make this node a voter for an
    * election timeout after its last answer, and the group may then need its vote.
    */
-  private void endCancelledCopy(String name) {
-    replicas.unload(name);
+  private void endCancelledCopy(HostedReplica copy) {
+    String name = copy.name();
+    if (!replicas.unload(copy)) {
+      return;
+    }
     scheduler.pause(2 * host.settings().electionMax().toNanos(), "while a copy was cancelled");
     ClusterView view = monitor.poll();
     if (worksWithoutSelf(view.group(name))) {
-      LOG.info("{}: its copy of group {} was cancelled, and is deleted", host.id(), name);
-      replicas.delete(name);
+      if (replicas.deleteUnloaded(name)) {
+        LOG.info("{}: its copy of group {} was cancelled, and is deleted", host.id(), name);
+      }
     } else {
       HostedReplica unused = replicas.join(name, view.voters(name));
     }

@@ -305,6 +305,30 @@ public final class Replicas {
         });
   }
 
+  /** As {@link #unload(String)}; false, and without effect, if this replica has ended already. */
+  public boolean unload(HostedReplica replica) {
+    return exclusively(
+        () -> {
+          boolean isCurrent = !closed && further.containsValue(replica);
+          if (isCurrent) {
+            unload(replica.name());
+          }
+          return isCurrent;
+        });
+  }
+
+  /** Deletes the data of an unloaded replica; false if the group was started here again. */
+  public boolean deleteUnloaded(String name) {
+    return exclusively(
+        () -> {
+          boolean isUnloaded = !further.containsKey(name);
+          if (isUnloaded) {
+            delete(name);
+          }
+          return isUnloaded;
+        });
+  }
+
   private void end(String name, FolderStep then) {
     boolean unused =
         change(
