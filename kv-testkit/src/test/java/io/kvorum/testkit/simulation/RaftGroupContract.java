@@ -259,6 +259,13 @@ abstract class RaftGroupContract {
     assertThat(commit(leader, Command.valid()).term()).isEqualTo(leader.term());
     assertThat(leader.voters().current()).isEqualTo(three.keySet());
     assertThat(waits).isNotDone();
+
+    leader.abandon("n5");
+    long end = System.nanoTime() + PATIENCE.toNanos() * 2 / 3; // Raft alone waits for a minute
+    await("the change has ended", () -> waits.isDone() || System.nanoTime() - end > 0);
+    assertThat(waits).isDone();
+    assertThat(failure(waits)).isInstanceOf(RaftGroup.NeedsNewLeaderException.class);
+    assertThat(leader.voters().current()).isEqualTo(three.keySet());
   }
 
   private KvNode.Builder common(String id) {

@@ -195,6 +195,12 @@ public interface RaftGroup {
   CompletableFuture<Void> change(
       Configuration from, SortedMap<String, String> voters, SortedMap<String, String> learners);
 
+  /**
+   * Ends the wait of a {@link #change} for a silent new voter: the change fails soon, with {@link
+   * NeedsNewLeaderException}. Has no effect on a member.
+   */
+  void abandon(String newcomer);
+
   /** A replica to which this replica sends the log; empty unless this replica leads. */
   Optional<Progress> progress(String follower);
 

@@ -374,6 +374,13 @@ public final class Appenders implements RpcType {
       }
     }
 
+    @Override
+    public void abandon() {
+      if (getLeaderState().isFollowerBootstrapping(getFollower())) {
+        RatisInternals.backdateAnswer(getFollower(), RaftSettings.STAGING_MILLIS);
+      }
+    }
+
     private boolean isHeldBack() {
       return followers.heldBack(group()).containsKey(getFollowerId().toString());
     }

@@ -32,6 +32,9 @@ public final class Followers {
     /** Why the follower does not keep up; null while it does. */
     @Nullable String trouble();
 
+    /** Has Ratis give the follower up, if it is a newcomer. */
+    void abandon();
+
     /** The heartbeat to send now, if the follower is to get no other message; otherwise null. */
     @Nullable AppendEntriesRequestProto heartbeat();
 

@@ -19,6 +19,9 @@ import org.apache.ratis.util.TimeDuration;
 /** The settings of Ratis that are not left at their default, each with its reason. */
 final class RaftSettings {
 
+  /** Ratis gives up a new voter that is silent for so long. */
+  static final long STAGING_MILLIS = 60_000;
+
   private static final int MIB = 1024 * 1024;
 
   private static final int SNAPSHOT_CHUNK_BYTES = 4 * MIB;
@@ -68,7 +71,8 @@ final class RaftSettings {
     // are confirmed by rounds of their own.
     RaftServerConfigKeys.Read.setLeaderHeartbeatCheckEnabled(raft, false);
     // A new member that is taken in may fsync its copy of the data for a while.
-    RaftServerConfigKeys.setStagingTimeout(raft, TimeDuration.valueOf(60, TimeUnit.SECONDS));
+    RaftServerConfigKeys.setStagingTimeout(
+        raft, TimeDuration.valueOf(STAGING_MILLIS, TimeUnit.MILLISECONDS));
     // No request is ever repeated under its id, so nothing needs to be remembered for long.
     RaftServerConfigKeys.RetryCache.setExpiryTime(raft, TimeDuration.valueOf(2, TimeUnit.SECONDS));
   }

@@ -331,6 +331,11 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   }
 
   @Override
+  public void abandon(String newcomer) {
+    followers.find(group(), newcomer).ifPresent(Followers.Follower::abandon);
+  }
+
+  @Override
   public Optional<Progress> progress(String follower) {
     return followers
         .find(group(), follower)

@@ -9,15 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.util.Timestamp;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Four things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
+ * Five things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
  * otherwise a replica works without them, and the log says so once. {@link RatisElection} has the
  * reflective calls that a replica cannot do without.
  */
@@ -107,6 +109,17 @@ final class RatisInternals {
       method(follower.getClass(), "catchUp").invoke(follower);
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("a learner that is away holds up changes of the members", e);
+    }
+  }
+
+  /** Has a follower count as silent for the given time. */
+  @SuppressWarnings("unchecked")
+  static void backdateAnswer(FollowerInfo follower, long millis) {
+    try {
+      ((AtomicReference<Timestamp>) valueOf(follower, "lastRpcResponseTime"))
+          .set(Timestamp.currentTime().addTimeMs(-millis));
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed("a new voter that dies holds up changes of the members for a minute", e);
     }
   }
 

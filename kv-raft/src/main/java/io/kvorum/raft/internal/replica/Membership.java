@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
 public final class Membership {
 
   private static final Duration HAND_OVER = Duration.ofSeconds(2);
+  private static final long SILENT_NEWCOMER_MILLIS = 10_000;
 
   private final RaftGroup server;
   private final GroupMembers members;
@@ -178,6 +179,34 @@ public final class Membership {
         : refused("this replica does not lead");
   }
 
+  /*
+   * Raft takes one change at a time, and waits a minute for a silent new voter, which may fsync its
+   * copy. One that answers no question either is gone, and gives way to the change that waits.
+   */
+  private void abandonDeadNewcomer() {
+    Addition pending = newestAddition();
+    if (pending == null || pending.end().isDone()) {
+      return;
+    }
+    Newcomer silent = pending.learner();
+    long limit = Math.max(SILENT_NEWCOMER_MILLIS, 2L * server.electionMaxMillis());
+    if (server.progress(silent.id()).filter(seen -> seen.silentMillis() > limit).isPresent()) {
+      CompletableFuture<Void> unused =
+          silent
+              .check(links, members.group(), level.getAsInt(), members.all(), scheduler)
+              .whenComplete(
+                  (nothing, error) -> {
+                    if (error != null && !pending.end().isDone()) {
+                      server.abandon(silent.id());
+                    }
+                  });
+    }
+  }
+
+  private synchronized @Nullable Addition newestAddition() {
+    return addition;
+  }
+
   private CompletableFuture<Void> addHere(PeerRequest.AddMember add) {
     SortedMap<String, String> from = members.addresses();
     boolean asLearner =
@@ -208,10 +237,12 @@ public final class Membership {
   private synchronized CompletableFuture<Void> takeIn(
       Newcomer learner, SortedMap<String, String> from, boolean asLearner) {
     if (addition != null && !addition.end().isDone()) {
-      return addition.learner().equals(learner)
-          ? addition.end()
-          : refused(
-              RaftGroup.CHANGE_UNDER_WAY + ": " + addition.learner().id() + " is being taken in");
+      if (addition.learner().equals(learner)) {
+        return addition.end();
+      }
+      scheduler.later(0, this::abandonDeadNewcomer);
+      return refused(
+          RaftGroup.CHANGE_UNDER_WAY + ": " + addition.learner().id() + " is being taken in");
     }
     CompletableFuture<Void> end;
     if (asLearner) {
@@ -263,6 +294,7 @@ public final class Membership {
   private CompletableFuture<Void> removeHere(
       PeerRequest.RemoveMember remove,
       Function<PeerRequest.RemoveMember, CompletableFuture<Void>> before) {
+    abandonDeadNewcomer();
     if (members.learners().containsKey(remove.id())) {
       return before.apply(remove).thenCompose(nothing -> dropLearner(remove.id()));
     }

@@ -51,6 +51,9 @@ class HeartbeatsTest {
     }
 
     @Override
+    public void abandon() {}
+
+    @Override
     public long matchIndex() {
       return 0;
     }

@@ -422,6 +422,14 @@ final class SimLeader {
     return begun.end;
   }
 
+  void abandon(String newcomer) {
+    Follower follower = followers.get(newcomer);
+    if (follower != null && !members.containsKey(newcomer)) {
+      follower.heardNanos = kernel.nanos() - STAGING_NANOS - 1;
+      later(0, this::advance);
+    }
+  }
+
   private void advanceChange() {
     if (change != null && !change.isStaged) {
       stage(change);

@@ -715,6 +715,13 @@ final class SimReplica implements RaftGroup, RaftVoter {
   }
 
   @Override
+  public void abandon(String newcomer) {
+    if (office != null) {
+      office.abandon(newcomer);
+    }
+  }
+
+  @Override
   public Optional<Progress> progress(String follower) {
     return office == null ? Optional.empty() : office.progress(follower);
   }
