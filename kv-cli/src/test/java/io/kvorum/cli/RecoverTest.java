@@ -5,9 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kvorum.api.Commit;
+import io.kvorum.api.KeyRange;
 import io.kvorum.api.LargeValue;
+import io.kvorum.api.Routes;
+import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.DurableFiles;
+import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.GeneratedValue;
 import io.kvorum.testkit.LocalCluster;
 import java.io.ByteArrayInputStream;
@@ -16,7 +21,9 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -59,6 +66,7 @@ final class RecoverTest {
     Run done = answering("yes\n", "recover", dir, "--members", "n2=" + address + ",n9=h:1");
     assertThat(done.err()).isEmpty();
     assertThat(done.out())
+        .containsSubsequence("new cluster name, kvorum-2. Start n2 first", "Without replicas(...)")
         .contains("cluster(\"kvorum-2\"), without group(...)")
         .contains("Then start n9 on an empty directory")
         .contains("join(\"" + address + "\")");
@@ -70,6 +78,35 @@ final class RecoverTest {
             .cluster("kvorum-2")
             .start()) {
       assertThat(n2.kv().withTimeout(Duration.ofSeconds(60)).get(KEY)).isEqualTo(KEY);
+    }
+  }
+
+  @Test
+  void a_learner_needs_no_options() {
+    List<String> addresses = FreePorts.choose(2).stream().map(port -> "127.0.0.1:" + port).toList();
+    IntFunction<KvNode.Builder> node =
+        i ->
+            KvNode.builder()
+                .dataDir(folder.resolve("n" + i))
+                .peer("n" + i, addresses.get(i))
+                .seeds(addresses.get(0))
+                .replicas(1)
+                .requestTimeout(Duration.ofMinutes(1));
+    try (KvNode voter = node.apply(0).start()) {
+      await().atMost(Duration.ofMinutes(1)).until(() -> voter.featureLevel() >= 3);
+      try (KvNode learner = node.apply(1).start()) {
+        await().atMost(Duration.ofMinutes(1)).until(() -> learner.ready().isYes());
+        Commit written = voter.kv().put(KEY, KEY);
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> !written.position().isAfter(learner.appliedPosition()));
+      }
+    }
+    Run done = answering("yes\n", "recover", folder.resolve("n1").toString());
+    assertThat(done.err()).isEmpty();
+    assertThat(done.out()).contains("peer(\"n1\", \"" + addresses.get(1) + "\")");
+    try (KvNode recovered = node.apply(1).cluster("kvorum-2").start()) {
+      assertThat(recovered.kv().get(KEY)).isEqualTo(KEY);
     }
   }
 
@@ -124,6 +161,28 @@ final class RecoverTest {
       assertThat(node.groups().get("orders").kv().withTimeout(Duration.ofMinutes(1)).get(KEY))
           .isEqualTo(KEY);
     }
+  }
+
+  @Test
+  void a_group_with_keys_is_named_until_its_folder_is_there() throws IOException {
+    Path dir = folder.resolve("n1");
+    try (KvNode node = KvNode.open(dir)) {
+      await().atMost(Duration.ofMinutes(1)).until(() -> node.featureLevel() >= 3);
+      String members = "n1=" + Objects.requireNonNull(node.members().get("n1")).address();
+      var unused = node.groups().add("orders", members).awaitLeader(Duration.ofMinutes(1));
+      node.groups().route(Routes.all(KvGroups.FIRST));
+      node.groups().move(KeyRange.prefix(KEY), "orders", Duration.ofMinutes(1));
+      await().atMost(Duration.ofMinutes(1)).until(() -> node.ready().isYes());
+    }
+    Path elsewhere = Files.move(dir.resolve("groups/orders"), folder.resolve("orders"));
+    assertThat(answering("no\n", "recover", dir.toString()).out())
+        .containsOnlyOnce("has no replica here")
+        .contains("Copy groups/orders from another node's directory");
+
+    Files.move(elsewhere, dir.resolve("groups/orders"));
+    assertThat(answering("no\n", "recover", dir.toString()).out())
+        .contains("Group orders goes on")
+        .doesNotContain("has no replica here");
   }
 
   private static Run answering(String answer, String... arguments) {

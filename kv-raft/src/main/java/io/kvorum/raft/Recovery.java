@@ -24,6 +24,7 @@ import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.raft.internal.node.StoppedReplica;
 import io.kvorum.raft.internal.ratis.Production;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.shard.Sharding;
 import io.kvorum.store.ArgumentChecks;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
@@ -185,7 +186,9 @@ public final class Recovery implements AutoCloseable {
     return node.recovers();
   }
 
-  /** The address of each member of the old group, by name, as this replica knows them. */
+  /**
+   * The address of each voter and learner of the old group, by name, as this replica knows them.
+   */
   public SortedMap<String, String> members() {
     return new TreeMap<>(lost.members());
   }
@@ -208,6 +211,19 @@ public final class Recovery implements AutoCloseable {
     SortedMap<String, LogPosition> ends = new TreeMap<>();
     further.forEach((name, replica) -> ends.put(name, replica.last()));
     return ends;
+  }
+
+  /**
+   * The further groups that hold keys of the store and are not among {@link #groups}. Their keys
+   * cannot be used in the new cluster until they are {@link KvGroups#restore restored}. To keep
+   * such a group, first copy its folder {@code groups/NAME} from another node's directory.
+   */
+  public SortedSet<String> missingGroups() {
+    try (CheckpointableStore store = StoppedReplica.openStore(lost.dir(), environment)) {
+      SortedSet<String> missing = new TreeSet<>(Sharding.groupsWithKeys(store));
+      missing.removeAll(further.keySet());
+      return missing;
+    }
   }
 
   /**

@@ -138,6 +138,7 @@ public final class RecoverCommand implements Callable<Integer> {
           name);
       tellIncomplete(out, recovery.completeValues(valuesFrom));
       tellGroups(out, recovery.groups());
+      recovery.missingGroups().forEach(missing -> tellMissing(out, missing));
       if (!mayGoOn(out)) {
         return NOT_DONE;
       }
@@ -205,6 +206,17 @@ public final class RecoverCommand implements Callable<Integer> {
     }
   }
 
+  private void tellMissing(PrintWriter out, String name) {
+    out.printf(
+        Locale.ROOT,
+        "Group %s holds keys of the store, and has no replica here. Copy groups/%s from another"
+            + " node's directory into %s first. Otherwise its keys cannot be used until you run kv"
+            + " groups restore.%n",
+        name,
+        name,
+        dir);
+  }
+
   private boolean mayGoOn(PrintWriter out) {
     if (yes || isConfirmed(out)) {
       return true;
@@ -227,7 +239,14 @@ public final class RecoverCommand implements Callable<Integer> {
       PrintWriter out, String replica, String address, String name, Map<String, String> others) {
     out.printf(
         Locale.ROOT,
-        "Done. Start %s with peer(\"%s\", \"%s\") and cluster(\"%s\"), without group(...).%n",
+        "Done. With seeds(...) and replicas(...), only give all nodes the new cluster name, %s."
+            + " Start %s first, then the others on empty directories.%n",
+        name,
+        replica);
+    out.println("Without replicas(...):");
+    out.printf(
+        Locale.ROOT,
+        "Start %s with peer(\"%s\", \"%s\") and cluster(\"%s\"), without group(...).%n",
         replica,
         replica,
         address,
@@ -246,9 +265,6 @@ public final class RecoverCommand implements Callable<Integer> {
     out.println(
         "With seeds(...) on all replicas in place of join(...), a lost disk can never found a second"
             + " group.");
-    out.println(
-        "With seeds(...) and replicas(...), only give all nodes the new cluster name. Start this"
-            + " node first, and have it among the seeds.");
     out.flush();
   }
 

@@ -48,6 +48,18 @@ public final class StoredMembers {
     return applied(log).map(StoredMembers::voters).orElse(Map.of());
   }
 
+  /** As {@link #read}, with the learners. */
+  public static Map<String, String> readWithLearners(Path log) throws IOException {
+    return applied(log).stream()
+        .map(LogEntryProto::getConfigurationEntry)
+        .flatMap(all -> Stream.concat(all.getPeersList().stream(), all.getListenersList().stream()))
+        .collect(
+            Collectors.toUnmodifiableMap(
+                peer -> peer.getId().toStringUtf8(),
+                peer -> peer.getAddress(),
+                (voter, learner) -> voter));
+  }
+
   /**
    * The newest configuration entry that the replica has applied, or got with a checkpoint.
    *

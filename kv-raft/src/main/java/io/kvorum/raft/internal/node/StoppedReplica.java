@@ -56,7 +56,7 @@ public record StoppedReplica(
             .filter(Files::isDirectory)
             .findFirst()
             .orElse(DataDirectory.log(dir, identity.cluster()));
-    SortedMap<String, String> members = new TreeMap<>(StoredMembers.read(log));
+    SortedMap<String, String> members = new TreeMap<>(StoredMembers.readWithLearners(log));
     RaftLogTail.Result unused = RaftLogTail.check(log, NodeSettings.LONGEST_ENTRY_BYTES);
     try (CheckpointableStore store = openStore(dir, environment)) {
       LogPosition applied = store.appliedPosition();

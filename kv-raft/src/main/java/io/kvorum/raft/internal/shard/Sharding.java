@@ -8,8 +8,10 @@ import io.kvorum.api.MvccStore;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.RoutedRange;
 import io.kvorum.api.Routes;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
+import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.backup.Archivable;
@@ -231,6 +233,16 @@ public final class Sharding {
   /** The further groups that have routes, as far as this node knows. Asks no other node. */
   public List<String> knownGroups() {
     return catalog.known().map(RouteTable::furtherGroups).orElse(List.of());
+  }
+
+  /** The further groups that hold keys, by the routes in a store of the first group. */
+  public static List<String> groupsWithKeys(StoreReader first) {
+    return StateReads.routes(first).stream()
+        .flatMap(
+            stored ->
+                RouteFormat.decode(stored.version(), stored.content()).routes().groups().stream())
+        .filter(group -> !group.equals(FIRST))
+        .toList();
   }
 
   /** Whether this node has seen any routes. Reads nothing. */
