@@ -627,7 +627,8 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * How many writes, and how many bytes of them, may be in flight on this node; 4,096 and 64 MiB
-     * by default. Further writes are refused with OverloadedException.
+     * by default. Further writes are refused with OverloadedException. The groups of a node share
+     * both limits, but each group may always have one write, and a 32nd of them.
      */
     Builder maxInFlight(int requests, long bytes);
 

@@ -2,19 +2,18 @@
 package io.kvorum.raft.internal.client;
 
 import io.kvorum.api.StoreOptions;
+import io.kvorum.raft.internal.submit.WriteBudget;
 import java.time.Duration;
 
 /**
  * The bounds of a client's writes to one group.
  *
- * @param requests in flight
- * @param bytes in flight
+ * @param budget of the writes in flight
  * @param commandBytes the longest command of one log entry
  * @param valueBytes the longest value
  */
 public record WriteLimits(
-    int requests,
-    long bytes,
+    WriteBudget budget,
     int commandBytes,
     int valueBytes,
     Duration sessionTimeToLive,

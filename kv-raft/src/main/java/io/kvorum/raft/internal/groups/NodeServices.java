@@ -307,7 +307,9 @@ public final class NodeServices implements NodeExtension {
         context,
         id,
         id,
-        settings.ofGroup(name, settings.dataDir(), List.of(), List.of()).writeLimits());
+        settings
+            .ofGroup(name, settings.dataDir(), List.of(), List.of())
+            .writeLimits(host.writes()));
   }
 
   /* It may live on other nodes. */

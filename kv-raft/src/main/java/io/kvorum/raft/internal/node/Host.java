@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.disk.Scrubber;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.DiskReserve;
+import io.kvorum.raft.internal.submit.WriteBudget;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 
@@ -26,6 +27,7 @@ import java.util.concurrent.ExecutorService;
  * @param keeper keeps the blobs in step with the groups
  * @param scrubber verifies the files of all groups
  * @param logs bounds the logs of all groups on the disk
+ * @param writes bounds the writes in flight of all groups
  */
 public record Host(
     NodeSettings settings,
@@ -40,7 +42,8 @@ public record Host(
     NodeBlobs blobs,
     BlobRepair keeper,
     Scrubber scrubber,
-    LogBudget logs) {
+    LogBudget logs,
+    WriteBudget writes) {
 
   private static final int MOST_BLOBS = 8;
   private static final Duration FETCH_EVERY = Duration.ofSeconds(5);
@@ -103,7 +106,8 @@ public record Host(
         blobs,
         keeper,
         Scrubber.start(scheduler, blobStore, blobs.threads()),
-        new LogBudget(scheduler));
+        new LogBudget(scheduler),
+        new WriteBudget(settings.maxRequests(), settings.maxBytes()));
   }
 
   /**
@@ -125,7 +129,8 @@ public record Host(
         blobs,
         keeper,
         scrubber,
-        logs);
+        logs,
+        writes);
   }
 
   /** The name of this replica. */

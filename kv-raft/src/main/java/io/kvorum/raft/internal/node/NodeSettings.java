@@ -10,6 +10,7 @@ import io.kvorum.raft.internal.log.BoundedTail;
 import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.submit.LeaderRoute;
+import io.kvorum.raft.internal.submit.WriteBudget;
 import io.kvorum.raft.internal.tls.Transport;
 import io.kvorum.raft.observe.NodeListener;
 import java.nio.charset.StandardCharsets;
@@ -120,10 +121,9 @@ public record NodeSettings(
   }
 
   /** The bounds of this node's writes to the group. */
-  public WriteLimits writeLimits() {
+  public WriteLimits writeLimits(WriteBudget budget) {
     return new WriteLimits(
-        maxRequests,
-        maxBytes,
+        budget,
         maxCommandBytes(),
         storeOptions.maxValueBytes(),
         sessionTimeToLive,

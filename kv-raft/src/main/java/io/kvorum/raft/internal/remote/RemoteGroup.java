@@ -138,8 +138,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             new ToLeader(),
             scheduler,
             new ReserveGate(context.blobs().reserve(), keys -> 0),
-            limits.requests(),
-            limits.bytes(),
+            limits.budget(),
             limits.commandBytes(),
             limits.sessionTimeToLive(),
             times -> {});

@@ -192,8 +192,7 @@ public final class Replica {
             settings.route().apply(LeaderRoute.of(server, log::propose, links)),
             scheduler,
             new ReserveGate(host.reserve(), new StoreUse(state.store())::bytesOf),
-            settings.maxRequests(),
-            settings.maxBytes(),
+            host.writes(),
             settings.maxCommandBytes(),
             settings.sessionTimeToLive(),
             state.observation().times()::applied);
@@ -374,7 +373,7 @@ public final class Replica {
         submitter,
         level,
         () -> Math.max(LogTime.ofMillis(state.clock().millis()), state.applied().lastCommitTs()),
-        host.settings().writeLimits(),
+        host.settings().writeLimits(host.writes()),
         state.serving(),
         new BlobReplicator(host.id(), host.blobs(), server::voters, this::ask, links::unreachable));
   }

@@ -53,8 +53,7 @@ public final class Submitter {
   private volatile @Nullable Supplier<KvException> stopped;
 
   /**
-   * @param maxRequests how many commands may be under way
-   * @param maxBytes how many bytes of commands may be under way
+   * @param budget limits the commands under way
    * @param maxCommandBytes the longest command
    * @param sessionTimeToLive how long a session lives without a sign of life
    * @param observer is called with the times of each entry that this replica brings through the log
@@ -63,8 +62,7 @@ public final class Submitter {
       LeaderRoute route,
       Scheduler scheduler,
       ReserveGate reserve,
-      int maxRequests,
-      long maxBytes,
+      WriteBudget budget,
       int maxCommandBytes,
       Duration sessionTimeToLive,
       Consumer<EntryTimes> observer) {
@@ -72,8 +70,8 @@ public final class Submitter {
     this.scheduler = scheduler;
     this.open = new OpenCalls<>(scheduler);
     this.reserve = reserve;
-    this.inFlight = new InFlight(maxRequests, maxBytes);
-    this.delayed = new InFlight(maxRequests, maxBytes);
+    this.inFlight = new InFlight(budget.inFlight);
+    this.delayed = new InFlight(budget.delayed);
     this.groups =
         new ProposalBatcher(route::propose, scheduler, ProposalBatcher.GROUP_BYTES, observer);
     this.sessions = new WriteSessions(this::beside, scheduler, sessionTimeToLive, scheduler::nanos);

@@ -28,6 +28,7 @@ import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.shard.CatalogRoutes;
 import io.kvorum.raft.internal.submit.DiskReserve;
+import io.kvorum.raft.internal.submit.WriteBudget;
 import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.txn.StoreId;
 import io.kvorum.raft.internal.watch.Subscriptions;
@@ -395,8 +396,7 @@ public final class RemoteCluster implements AutoCloseable {
         group,
         address,
         new WriteLimits(
-            settings.requests(),
-            settings.bytes(),
+            new WriteBudget(settings.requests(), settings.bytes()),
             command,
             value,
             SESSION,

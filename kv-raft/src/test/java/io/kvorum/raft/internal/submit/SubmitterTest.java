@@ -39,8 +39,7 @@ final class SubmitterTest {
           new Following(),
           scheduler,
           new ReserveGate(new DiskReserve("n1", 2, () -> 1, Scheduler.SYSTEM), keys -> 0),
-          10,
-          1_000,
+          new WriteBudget(10, 1_000),
           1_000,
           Duration.ofMinutes(1),
           times -> {});
