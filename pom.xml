@@ -628,6 +628,8 @@
             <configuration>
               <systemPropertyVariables>
                 <kvorum.seed>${kvorum.seed}</kvorum.seed>
+                <!-- The tests that CI runs in the simulation meet the real Ratis here. -->
+                <kvorum.simulated>false</kvorum.simulated>
               </systemPropertyVariables>
             </configuration>
           </plugin>

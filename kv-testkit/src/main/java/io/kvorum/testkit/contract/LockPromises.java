@@ -29,7 +29,11 @@ import java.util.function.BooleanSupplier;
 final class LockPromises {
 
   private static final Duration LIFE = Duration.ofSeconds(20);
-  private static final Duration SHORT_LIFE = Duration.ofSeconds(3);
+
+  /* A busy machine can stall the renewal of a shorter lease. The simulation sets the shortest. */
+  private static final Duration SHORT_LIFE =
+      Duration.ofSeconds(Long.getLong("kvorum.contract.leaseSeconds", 3));
+
   private static final Duration WAIT = Duration.ofSeconds(60);
   private static final int WAITERS = 6;
 

@@ -9,6 +9,7 @@ import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Four groups on three nodes, the first group among them, and all are led by one node. */
 @Timeout(180)
 @Tag("slow")
+@Simulated
 final class BalancedLeadersTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -22,6 +22,7 @@ import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Leases on three replicas: under overload, through an outage, and while their keys move. */
 @Timeout(600)
 @Tag("slow")
+@Simulated
 class BusyLeaseTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(2);

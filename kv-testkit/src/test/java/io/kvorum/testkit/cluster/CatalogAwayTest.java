@@ -18,6 +18,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The first group, which holds the routes, has no majority. The groups with the keys have one. */
 @Tag("slow")
 @Timeout(240)
+@Simulated
 class CatalogAwayTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

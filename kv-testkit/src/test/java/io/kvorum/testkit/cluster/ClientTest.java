@@ -30,6 +30,7 @@ import io.kvorum.testkit.FreePorts;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
 import io.kvorum.testkit.process.JavaCommand;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
@@ -62,6 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A client, while its cluster starts, fails and changes. */
 @Timeout(300)
 @Tag("slow")
+@Simulated
 class ClientTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -395,6 +397,7 @@ class ClientTest {
   /** The first address of the name is that of a member that has stopped. */
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs several loopback addresses")
+  @Simulated(false)
   void itNeedsNoRocksDbAndTakesANameWithManyAddresses() throws Exception {
     int port = FreePorts.choose(1).get(0);
     found(replica("gone", "127.0.0.2:" + port)).close();

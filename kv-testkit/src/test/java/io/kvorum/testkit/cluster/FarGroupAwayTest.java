@@ -17,6 +17,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.rules.ShortTimeout;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** All members of a group are away, and other nodes want to use it: each call ends in its time. */
 @Timeout(120)
 @Tag("slow")
+@Simulated
 final class FarGroupAwayTest {
 
   private static final int MORE_THAN_A_PAGE = 300;

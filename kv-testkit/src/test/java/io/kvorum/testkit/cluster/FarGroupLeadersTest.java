@@ -14,6 +14,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A group lives on three nodes. A fourth one uses it while its leader changes. */
 @Timeout(400)
 @Tag("slow")
+@Simulated
 final class FarGroupLeadersTest {
 
   private static final String GROUP = "far";

@@ -7,6 +7,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.Routes;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A timestamp travels with a client to a node that has not heard of its commit. */
 @Tag("slow")
 @Timeout(240)
+@Simulated
 class ForeignTimestampTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -16,6 +16,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.raft.observe.NodeListener;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A further group takes replicas in and lets them go, as the first group of its nodes does. */
 @Timeout(180)
 @Tag("slow")
+@Simulated
 final class GroupMembersTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -160,6 +162,7 @@ final class GroupMembersTest {
   }
 
   @Test
+  @Simulated(false)
   void everyCommitOfAGroupCanBeKept() {
     Path backups = folder.resolve("backups");
     try (ContinuousBackup kept = orders("n1").keepBackups(backups, Duration.ofDays(1))) {

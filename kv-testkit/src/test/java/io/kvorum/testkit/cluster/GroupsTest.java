@@ -18,6 +18,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.store.DurableFiles;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Nodes that host several groups. */
 @Timeout(120)
 @Tag("slow")
+@Simulated
 final class GroupsTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -60,6 +62,7 @@ final class GroupsTest {
   }
 
   @Test
+  @Simulated(false)
   void aGroupThatFailsLeavesTheOthersAlone() throws IOException {
     try (LocalCluster cluster = LocalCluster.start(dir, 3, StableLeader::manyGroups)) {
       host(cluster, "orders");
@@ -86,6 +89,7 @@ final class GroupsTest {
   }
 
   @Test
+  @Simulated(false)
   void aGroupThatFailsWhileItRunsLeavesTheOthersAlone() throws IOException {
     try (LocalCluster cluster = LocalCluster.start(dir, 3, StableLeader::manyGroups)) {
       host(cluster, "orders");

@@ -9,6 +9,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a replica says of itself and of the others while they come and go. */
 @Timeout(120)
 @Tag("slow")
+@Simulated
 class HealthTest {
 
   private static final byte[] KEY = "key".getBytes(UTF_8);

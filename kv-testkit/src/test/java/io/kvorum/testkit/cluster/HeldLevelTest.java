@@ -13,6 +13,7 @@ import io.kvorum.api.UpgradeIncompleteException;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One feature level for all groups of a cluster, which an operator holds and raises. */
 @Timeout(300)
+@Simulated
 final class HeldLevelTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -15,6 +15,7 @@ import io.kvorum.api.Transaction;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Transactions of all replicas on one key. Group b has no replica on n3. */
 @Tag("slow")
 @Timeout(300)
+@Simulated
 final class HotKeyTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(2);

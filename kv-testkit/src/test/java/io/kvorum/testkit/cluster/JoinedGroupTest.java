@@ -10,6 +10,7 @@ import io.kvorum.api.Routes;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node has used a group of other nodes, and now gets a replica of it. */
 @Timeout(120)
 @Tag("slow")
+@Simulated
 final class JoinedGroupTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

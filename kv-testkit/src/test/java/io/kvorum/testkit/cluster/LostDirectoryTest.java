@@ -11,6 +11,7 @@ import io.kvorum.api.KeyValue;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 @Tag("slow")
+@Simulated
 class LostDirectoryTest {
 
   private static final int WRITES = 20;
@@ -73,6 +75,7 @@ class LostDirectoryTest {
       cluster.start("n3");
       mustWaitForN1(cluster);
       // It counts again: with it the group goes on without either of the others.
+      await().until(() -> cluster.node("n2").ready().isYes());
       cluster.stop("n1");
       assertThat(found(cluster.awaitKv().withTimeout(Duration.ofSeconds(30)))).hasSize(WRITES);
     }

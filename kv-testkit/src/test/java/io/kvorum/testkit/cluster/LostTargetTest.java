@@ -15,6 +15,7 @@ import io.kvorum.raft.PlantedCommands;
 import io.kvorum.rules.ShortTimeout;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(180)
 @Tag("slow")
+@Simulated
 final class LostTargetTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -11,6 +11,7 @@ import io.kvorum.api.KvMirror;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Mirrors while replicas come and go and the store forgets its history. */
 @Timeout(180)
 @Tag("slow")
+@Simulated
 class MirrorTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -14,6 +14,7 @@ import io.kvorum.raft.KvGroups;
 import io.kvorum.raft.PlantedCommands;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The groups live on n1, and n2 leads the catalog. */
 @Timeout(180)
 @Tag("slow")
+@Simulated
 final class MovesAtTheSourceTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);

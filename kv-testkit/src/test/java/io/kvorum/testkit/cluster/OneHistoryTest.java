@@ -19,6 +19,7 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** No start makes two groups of one, and two histories never mix. */
 @Timeout(240)
 @Tag("slow")
+@Simulated
 class OneHistoryTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -262,6 +264,7 @@ class OneHistoryTest {
 
   /** Same names, same addresses, and a higher term: Raft alone would overwrite the old replica. */
   @Test
+  @Simulated(false)
   void aReplicaOfTheOldGroupTakesNothingFromTheRestoredOne() {
     List<KvNode> old = grown(3);
     var unused = old.get(0).backup(folder.resolve("backups"));

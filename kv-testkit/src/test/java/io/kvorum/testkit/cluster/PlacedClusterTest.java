@@ -19,6 +19,8 @@ import io.kvorum.raft.ClusterStatus;
 import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
+import io.kvorum.testkit.simulation.Simulated;
+import io.kvorum.testkit.simulation.TestWorld;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Nodes with one configuration come and go under writes, and nobody changes the members. */
 @Tag("slow")
 @Timeout(600)
+@Simulated
 final class PlacedClusterTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
@@ -61,11 +64,12 @@ final class PlacedClusterTest {
   private CompletableFuture<Void> writer = CompletableFuture.completedFuture(null);
 
   private int replicas = 3;
+  private volatile long longestPutNanos;
 
   @AfterEach
   void closeAll() {
     writes.set(false);
-    nodes.values().parallelStream().forEach(KvNode::close);
+    nodes.values().stream().forEach(KvNode::close);
   }
 
   @Test
@@ -90,6 +94,10 @@ final class PlacedClusterTest {
 
     start(3); // on the volume of a learner that was forgotten
     assertNothingLost(node(3).kv());
+    if (TestWorld
+        .isSimulated()) { // on a real machine, nodes that start take the voters' processors
+      assertThat(Duration.ofNanos(longestPutNanos)).isLessThan(Duration.ofMillis(500));
+    }
   }
 
   @Test
@@ -199,6 +207,7 @@ final class PlacedClusterTest {
   }
 
   @Test
+  @Simulated(false)
   void aGroupThatIsRestoredElsewhereIsPlacedThereAndItsOldReplicaIsKept() {
     replicas = 1;
     builder(0).init();
@@ -361,12 +370,14 @@ final class PlacedClusterTest {
             () -> {
               for (int i = 0; writes.get(); i++) {
                 String key = i % 10 + "/" + i;
+                long began = System.nanoTime();
                 try {
                   var unused = kv.put(bytes(key), bytes(key));
                   acknowledged.add(key);
                 } catch (UnavailableException | OutcomeUnknownException e) {
                   // not acknowledged
                 }
+                longestPutNanos = Math.max(longestPutNanos, System.nanoTime() - began);
                 LockSupport.parkNanos(20_000_000); // a light load
               }
             },

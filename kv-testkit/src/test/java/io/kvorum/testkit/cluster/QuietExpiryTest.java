@@ -15,6 +15,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What expires goes by itself: nobody writes after it. */
 @Timeout(120)
 @Tag("slow")
+@Simulated
 class QuietExpiryTest {
 
   private static final byte[] KEY = "lock".getBytes(UTF_8);

@@ -18,6 +18,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Every kind of read, on every replica. */
 @Timeout(240)
 @Tag("slow")
+@Simulated
 class ReadKindsTest {
 
   /** In timestamps. The group commits by itself, too, so the next one is soon reached. */

@@ -16,6 +16,7 @@ import io.kvorum.api.ReadOptions;
 import io.kvorum.api.ReadTimestampCompactedException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Old versions go by themselves, on every replica, and an idle group stays idle. */
 @Timeout(180)
 @Tag("slow")
+@Simulated
 class RetentionTest {
 
   private static final long MILLI = 1L << 16;

@@ -23,6 +23,7 @@ import io.kvorum.testkit.history.AppendHistory;
 import io.kvorum.testkit.history.ListClient;
 import io.kvorum.testkit.history.Outcome;
 import io.kvorum.testkit.history.StoredLists;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions and reads over several groups, judged as those of one store. */
 @Timeout(600)
+@Simulated
 class ShardedHistoryTest {
 
   private static final int EFFORT = Integer.getInteger("kvorum.effort", 1);

@@ -31,6 +31,7 @@ import io.kvorum.raft.KvorumClient;
 import io.kvorum.raft.backup.ContinuousBackup;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,6 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The keys of {@code node.kv()} leave the first group, and all that was made of it goes on. */
 @Timeout(300)
 @Tag("slow")
+@Simulated
 final class SpreadFirstGroupTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -131,6 +133,7 @@ final class SpreadFirstGroupTest {
   }
 
   @Test
+  @Simulated(false)
   void callsWatchesMirrorsLocksAndBackupsGoOn() {
     Path backups = dir.resolve("backups");
     try (LocalCluster cluster = LocalCluster.start(dir.resolve("old"), 2, StableLeader::settings);

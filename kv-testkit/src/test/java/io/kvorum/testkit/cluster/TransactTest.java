@@ -22,6 +22,7 @@ import io.kvorum.store.rocks.RocksMvccStore;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Transactions from all replicas at once. */
 @Timeout(120)
 @Tag("slow")
+@Simulated
 class TransactTest {
 
   @TempDir private static Path folder;

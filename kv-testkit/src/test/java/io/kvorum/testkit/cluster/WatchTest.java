@@ -13,6 +13,7 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Watches of a group whose replicas come and go. */
 @Timeout(240)
 @Tag("slow")
+@Simulated
 class WatchTest {
 
   @TempDir Path folder;
@@ -95,6 +97,7 @@ class WatchTest {
 
   /** What it asks for late is still there, and in order. */
   @Test
+  @Simulated(false) // it fills buffers with many commits
   void aSlowWatchHoldsUpNobody() {
     try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
       KvNode node = cluster.awaitLeader();

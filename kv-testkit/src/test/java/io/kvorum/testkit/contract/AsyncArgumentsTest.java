@@ -27,6 +27,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -64,6 +65,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(300)
 @Tag("slow")
+@Simulated
 class AsyncArgumentsTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);

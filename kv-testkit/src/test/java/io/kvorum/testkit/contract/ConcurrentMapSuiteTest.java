@@ -11,6 +11,7 @@ import com.google.common.collect.testing.features.MapFeature;
 import io.kvorum.api.Codec;
 import io.kvorum.api.ReplicatedKv;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code KvMap.asMap} passes Guava's suite for a ConcurrentMap, whose cases are of JUnit 3. */
 @Tag("slow")
+@Simulated
 class ConcurrentMapSuiteTest {
 
   @TempDir static Path folder;

@@ -21,6 +21,7 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.raft.KvorumClient;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Simulated
 class EndOfBodyTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);

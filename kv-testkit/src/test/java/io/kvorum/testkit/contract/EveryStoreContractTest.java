@@ -22,6 +22,7 @@ import io.kvorum.raft.observe.NodeStatistics;
 import io.kvorum.raft.observe.TimeObserver;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,6 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(900)
 @Tag("slow")
+@Simulated
 class EveryStoreContractTest {
 
   private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -4,6 +4,7 @@ package io.kvorum.testkit.contract;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The contract holds on every node, although each group lives on one of them only. */
 @Timeout(900)
 @Tag("slow")
+@Simulated
 class FarGroupsContractTest {
 
   @TempDir static Path folder;

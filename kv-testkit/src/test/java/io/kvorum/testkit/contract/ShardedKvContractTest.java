@@ -10,6 +10,7 @@ import io.kvorum.raft.KvGroup;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
 import io.kvorum.testkit.StableLeader;
+import io.kvorum.testkit.simulation.Simulated;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Several groups as one store keep the contract. Borders lie between the keys of each promise. */
 @Timeout(900)
 @Tag("slow")
+@Simulated
 class ShardedKvContractTest {
 
   static final List<String> GROUPS = List.of("a", "b", "c");

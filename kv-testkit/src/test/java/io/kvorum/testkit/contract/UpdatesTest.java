@@ -10,6 +10,7 @@ import io.kvorum.api.Sequence;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.LocalCluster;
+import io.kvorum.testkit.simulation.Simulated;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Updates under load, and on a store that knows nothing of them. */
 @Timeout(300)
 @Tag("slow")
+@Simulated
 class UpdatesTest {
 
   private static final int THREADS = 64;

@@ -214,6 +214,8 @@ final class Load {
       for (int i = 2 + random.nextInt(5); i > 0; i--) {
         act(workload, 1 + random.nextInt(5));
       }
+    } else if (kind < 9 && isQuiet && workload.isBrief()) {
+      act(workload, 5, Session.HASTY);
     } else {
       act(workload, 1);
     }
@@ -221,21 +223,25 @@ final class Load {
   }
 
   private void act(Workload workload, int times) {
+    act(workload, times, shortTimeoutPercent);
+  }
+
+  private void act(Workload workload, int times, int shortPercent) {
     List<Caller> live = callers.live();
     if (!live.isEmpty()) {
       Caller caller = live.get(random.nextInt(live.size()));
       if (caller.actions < MOST_ACTIONS_OF_A_CALLER) {
-        repeat(caller, workload, times);
+        repeat(caller, workload, times, shortPercent);
       }
     }
   }
 
-  private void repeat(Caller caller, Workload workload, int times) {
+  private void repeat(Caller caller, Workload workload, int times, int shortPercent) {
     caller.actions++;
     run(
         caller.process,
         () -> {
-          Session session = new Session(this, caller, shortTimeoutPercent);
+          Session session = new Session(this, caller, shortPercent);
           for (int i = 0; i < times && session.goesOn(); i++) {
             try {
               workload.act(session);
@@ -267,8 +273,8 @@ final class Load {
     try {
       Client client = open.apply(process);
       Caller caller = new Caller(process, client.kv());
-      repeat(caller, workload, 10);
-      repeat(caller, workload, 10);
+      repeat(caller, workload, 10, shortTimeoutPercent);
+      repeat(caller, workload, 10, shortTimeoutPercent);
       kernel.sleep(Math.max(MILLI, leave - kernel.nanos()));
       kernel.note("closes during " + nameOf(workload));
       caller.isGone = true;

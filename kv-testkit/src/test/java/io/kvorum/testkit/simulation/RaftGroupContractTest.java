@@ -46,17 +46,17 @@ final class RaftGroupContractTest {
 
   @Test
   void theSimulatedRaftKeepsIt() {
-    SimulationJvm.Run run = SimulationJvm.of(Simulated.class).run(1, 3);
+    SimulationJvm.Run run = SimulationJvm.of(OnSimulatedRaft.class).run(1, 3);
     assertThat(run.hasPassed()).as(run.output()).isTrue();
   }
 
-  static final class Simulated extends RaftGroupContract {
+  static final class OnSimulatedRaft extends RaftGroupContract {
     private final Kernel kernel = Kernel.current();
     private final SimNetwork network = new SimNetwork(kernel);
     private final Ledger ledger = new Ledger();
 
     static void run(Kernel kernel) {
-      new Simulated().check();
+      new OnSimulatedRaft().check();
     }
 
     @Override

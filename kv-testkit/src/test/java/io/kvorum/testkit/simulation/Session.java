@@ -30,6 +30,9 @@ final class Session {
 
   static final Duration LONG_TIMEOUT = Duration.ofSeconds(8);
 
+  /** With this share of short timeouts, each call has about the time of a commit over groups. */
+  static final int HASTY = 100;
+
   /** A turn and a reservation each last one second at most. */
   private static final long QUIET_CALL_NANOS = 3 * SECOND;
 
@@ -84,8 +87,7 @@ final class Session {
    */
   <T extends @Nullable Object> T call(String name, Function<ReplicatedKv, T> call) {
     boolean isShort = load.random.nextInt(100) < shortTimeoutPercent;
-    long millis =
-        isShort ? 1 + load.random.nextInt(load.oneOf(5, 30, 500)) : LONG_TIMEOUT.toMillis();
+    long millis = isShort ? 1 + load.random.nextInt(longestShortMillis()) : LONG_TIMEOUT.toMillis();
     long began = load.kernel.nanos();
     long paused = caller.process.pausedNanos();
     Future<?> alarm = isQuietSince(began) ? failIfSlow(name, began) : null;
@@ -107,6 +109,10 @@ final class Session {
       long took = load.kernel.nanos() - began - (caller.process.pausedNanos() - paused);
       judge(name, began, took, millis, failure);
     }
+  }
+
+  private int longestShortMillis() {
+    return shortTimeoutPercent == HASTY ? 12 : load.oneOf(5, 30, 500);
   }
 
   private Future<?> failIfSlow(String name, long began) {

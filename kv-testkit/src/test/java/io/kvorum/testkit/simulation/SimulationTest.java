@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.Seeds;
 import io.kvorum.testkit.simulation.kernel.SimulationJvm;
 import io.kvorum.testkit.simulation.kernel.SimulationJvm.Run;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
@@ -19,7 +24,7 @@ final class SimulationTest {
   private static final int REPEATED = 3;
 
   /** A control ends at its first failing seed. */
-  private static final int SEEDS_OF_A_CONTROL = 2_000;
+  private static final int SEEDS_OF_A_CONTROL = 49 * Integer.getInteger("kvorum.effort", 1);
 
   @Test
   void seedsPassAndGiveTheSameHashInAnotherJvm() {
@@ -34,9 +39,27 @@ final class SimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"groups_wrong_reads_apart", "NodeAnswersUnderTwoNames"})
+  @ValueSource(strings = {"groups_wrong_reads_apart", "SameIdTakesPlace"})
   void aPlantedFaultIsFound(String plant) {
     Run run = SimulationJvm.of(Scenario.class).plant(plant).run(1, SEEDS_OF_A_CONTROL);
     assertThat(run.hasFailedSeed()).as(run.output()).isTrue();
+  }
+
+  @Tag("nightly")
+  @ParameterizedTest
+  @MethodSource("plants")
+  void everyPlantedFaultIsFound(String plant) {
+    aPlantedFaultIsFound(plant);
+  }
+
+  /* But the specimen, with which the kernel is tested. */
+  static List<String> plants() throws IOException {
+    try (Stream<Path> files = Files.list(Path.of("src/test/resources/simulation/plants"))) {
+      return files
+          .map(file -> file.getFileName().toString().replace(".txt", ""))
+          .filter(name -> !name.startsWith("specimen"))
+          .sorted()
+          .toList();
+    }
   }
 }

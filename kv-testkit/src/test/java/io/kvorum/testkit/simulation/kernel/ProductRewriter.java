@@ -27,6 +27,7 @@ import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
@@ -37,14 +38,26 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Type;
 
 /**
- * Makes the classes of Kvorum, of the testkit and of Ratis call {@link Hooks}. Only Kvorum's own
- * classes get points of preemption.
+ * Makes the classes of Kvorum, of the testkit, of Awaitility and of Ratis call {@link Hooks}. Only
+ * Kvorum's own classes get points of preemption.
  */
 final class ProductRewriter extends ClassVisitor {
 
   private static final String HOOKS = Type.getInternalName(Hooks.class);
   private static final String KERNEL = HOOKS.substring(0, HOOKS.lastIndexOf('/') + 1);
   private static final String EXECUTOR = "Ljava/util/concurrent/Executor;";
+  private static final String TESTKIT = "io/kvorum/testkit/";
+  private static final String SIMULATION = TESTKIT + "simulation/";
+
+  /** The ways in which an ordinary test reaches real nodes. {@code TestWorld} replaces them. */
+  private static final Set<String> REAL_WORLD =
+      Set.of(
+          "io/kvorum/raft/KvNode.builder",
+          "io/kvorum/raft/KvNode.open",
+          "io/kvorum/raft/KvorumClient.builder",
+          "io/kvorum/raft/Recovery.open",
+          TESTKIT + "FreePorts.choose");
+
   private static final String INITIALISER = "<clinit>";
 
   /** The descriptors of the hooks, by the owner, name and descriptor of the replaced method. */
@@ -65,7 +78,7 @@ final class ProductRewriter extends ClassVisitor {
     super(ASM9, writer);
     this.owner = owner;
     this.reader = reader;
-    this.isProduct = owner.startsWith("io/kvorum/") && !owner.startsWith("io/kvorum/testkit/");
+    this.isProduct = owner.startsWith("io/kvorum/") && !owner.startsWith(TESTKIT);
   }
 
   static void prepare() {
@@ -92,7 +105,8 @@ final class ProductRewriter extends ClassVisitor {
     if (name.startsWith("org/apache/ratis/")) {
       return !name.contains("/thirdparty/") && !name.contains("/proto/");
     }
-    return name.startsWith("io/kvorum/") && !name.startsWith(KERNEL);
+    return (name.startsWith("io/kvorum/") && !name.startsWith(KERNEL))
+        || name.startsWith("org/awaitility/");
   }
 
   static byte[] rewrite(String name, byte[] bytes) {
@@ -104,6 +118,7 @@ final class ProductRewriter extends ClassVisitor {
 
   private static boolean isStaticPool(String type, String descriptor) {
     return type.startsWith("io/kvorum/")
+        && (!type.startsWith(TESTKIT) || type.startsWith(SIMULATION))
         && descriptor.startsWith("Ljava/util/concurrent/")
         && descriptor.contains("Executor");
   }
@@ -258,7 +273,11 @@ final class ProductRewriter extends ClassVisitor {
     @Override
     public void visitMethodInsn(
         int opcode, String type, String name, String callee, boolean isInterface) {
-      if (!type.startsWith("java/") && !type.startsWith("com/sun/")) {
+      if (owner.startsWith(TESTKIT) && REAL_WORLD.contains(key(type, name, ""))) {
+        String replacement = name + "Of" + type.substring(type.lastIndexOf('/') + 1);
+        super.visitMethodInsn(INVOKESTATIC, SIMULATION + "TestWorld", replacement, callee, false);
+        return;
+      } else if (!type.startsWith("java/") && !type.startsWith("com/sun/")) {
         super.visitMethodInsn(opcode, type, name, callee, isInterface);
         return;
       }

@@ -132,13 +132,26 @@ public final class SimulationJvm {
     try {
       Path folder = Files.createTempDirectory("kvorum-simulation");
       try {
-        return await(new ProcessBuilder(command(folder, first, count)), lines);
+        List<String> command = command(folder, count >= SEEDS_FOR_OPTIMISING);
+        command.addAll(List.of(SeedRunner.class.getName(), scenario, "" + first, "" + count));
+        command.addAll(plants);
+        return await(new ProcessBuilder(command), lines);
       } finally {
         DurableFiles.deleteTree(folder);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Starts the class's own main method, which calls {@link Kernel#run} itself. */
+  public Process startMain() throws IOException {
+    Path folder = Files.createTempDirectory("kvorum-simulation");
+    List<String> command = command(folder, false);
+    command.add(scenario);
+    Stream.of("", "edited", "agent.jar")
+        .forEach(name -> folder.resolve(name).toFile().deleteOnExit());
+    return new ProcessBuilder(command).redirectErrorStream(true).start();
   }
 
   private static int await(ProcessBuilder command, Consumer<String> lines) throws IOException {
@@ -151,7 +164,7 @@ public final class SimulationJvm {
     }
   }
 
-  private List<String> command(Path folder, long first, long count) throws IOException {
+  private List<String> command(Path folder, boolean optimises) throws IOException {
     String classPath =
         classPath().stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
     Path edited = Files.createDirectory(folder.resolve("edited"));
@@ -160,14 +173,12 @@ public final class SimulationJvm {
     List<String> command = new ArrayList<>();
     command.add(javaHome.resolve("bin").resolve("java").toString());
     command.addAll(OPTIONS);
-    if (count < SEEDS_FOR_OPTIMISING) {
+    if (!optimises) {
       command.add("-XX:TieredStopAtLevel=1");
     }
     command.addAll(options);
     command.addAll(List.of("-Xbootclasspath/a:" + agent, "-javaagent:" + agent));
     command.addAll(List.of("-cp", edited + File.pathSeparator + classPath));
-    command.addAll(List.of(SeedRunner.class.getName(), scenario, "" + first, "" + count));
-    command.addAll(plants);
     return command;
   }
 

@@ -27,6 +27,18 @@ public final class Ledger {
   }
 
   private final Map<String, Group> groups = new TreeMap<>();
+  private final boolean judges;
+
+  public Ledger() {
+    this(true);
+  }
+
+  /**
+   * @param judges false where a group may begin anew under its old name
+   */
+  public Ledger(boolean judges) {
+    this.judges = judges;
+  }
 
   void elected(Endpoint where, String name, long term, SimReplica leader) {
     if (where.isGone) {
@@ -73,7 +85,9 @@ public final class Ledger {
     return voters;
   }
 
-  private static void fail(String what) {
-    Kernel.current().fail(new AssertionError(what));
+  private void fail(String what) {
+    if (judges) {
+      Kernel.current().fail(new AssertionError(what));
+    }
   }
 }
