@@ -239,18 +239,18 @@ public final class RecoverCommand implements Callable<Integer> {
       PrintWriter out, String replica, String address, String name, Map<String, String> others) {
     out.printf(
         Locale.ROOT,
-        "Done. With seeds(...) and replicas(...), only give all nodes the new cluster name, %s."
-            + " Start %s first, then the others on empty directories.%n",
-        name,
-        replica);
-    out.println("Without replicas(...):");
-    out.printf(
-        Locale.ROOT,
-        "Start %s with peer(\"%s\", \"%s\") and cluster(\"%s\"), without group(...).%n",
+        "Done. Start %s with peer(\"%s\", \"%s\") and cluster(\"%s\"), without group(...).%n",
         replica,
         replica,
         address,
         name);
+    out.printf(
+        Locale.ROOT,
+        "With seeds(...) and replicas(...), only give all nodes the new cluster name, %s."
+            + " Start %s first, then the others on empty directories.%n",
+        name,
+        replica);
+    out.println("Without replicas(...):");
     others.forEach(
         (id, where) ->
             out.printf(
