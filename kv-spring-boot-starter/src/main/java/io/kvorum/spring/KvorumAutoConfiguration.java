@@ -66,16 +66,19 @@ public class KvorumAutoConfiguration {
     KvNode.Builder builder = KvNode.builder();
     properties.describe(builder, binding.values());
     customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
+    ZoneSetting zone = new ZoneSetting(binding.values());
     BackupSettings backups = new BackupSettings(binding.values());
     last.set(backups::close);
     KvNode node = builder.start();
     last.set(
         () -> {
           try (backups) {
+            zone.close();
             node.close();
           }
         });
     backups.start(node);
+    zone.start(node);
     return node;
   }
 

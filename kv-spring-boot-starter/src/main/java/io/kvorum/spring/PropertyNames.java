@@ -53,6 +53,7 @@ final class PropertyNames {
                   "address",
                   "bind",
                   "replicas",
+                  "zone",
                   "start-timeout",
                   "hold-feature-level",
                   "cluster",

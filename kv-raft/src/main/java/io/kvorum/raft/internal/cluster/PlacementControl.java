@@ -144,15 +144,20 @@ public final class PlacementControl {
 
   /** Names the zone of any node of the cluster. */
   public void setZone(String node, String zone) {
+    checkZone(zone);
+    checkPlaced();
+    checkNode(node);
+    change(next -> next.putZones(node, zone));
+  }
+
+  /** Refuses a name that no zone may have. */
+  public static void checkZone(String zone) {
     if (!zone.matches("[A-Za-z0-9._-]{1,64}")) {
       throw new InvalidArgumentException(
           "zone \""
               + zone
               + "\" is invalid: 1 to 64 letters, digits, '-', '_' and '.' are allowed");
     }
-    checkPlaced();
-    checkNode(node);
-    change(next -> next.putZones(node, zone));
   }
 
   /** Has the catalog name this node as the only voter of a group that it restores. */
