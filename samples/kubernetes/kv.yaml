@@ -11,6 +11,7 @@ data:
     kvorum.seeds=kv-0.${DOMAIN}:7101,kv-1.${DOMAIN}:7101,kv-2.${DOMAIN}:7101
     kvorum.replicas=3
     kvorum.data-dir=/data/kv
+    kvorum.sync-mode=nowal
     kvorum.memory-budget=512MB
     kvorum.tls.cert=/tls/tls.crt
     kvorum.tls.key=/tls/tls.key
@@ -20,6 +21,17 @@ data:
     management.endpoints.web.exposure.include=health,prometheus
     spring.mvc.formcontent.filter.enabled=false
     notes.report-every=10s
+  # The name is in the ConfigMap kv-cluster, and the bucket in the Secret kv-bucket.
+  deployment.properties: |
+    kvorum.cluster=${CLUSTER}
+    kvorum.zone=${ZONE}
+    kvorum.backup.folder=${BUCKET_FOLDER}
+    kvorum.backup.prune.keep=3
+    kvorum.backup.prune.older-than=30d
+    kvorum.backup.s3.endpoint=${BUCKET_ENDPOINT}
+    kvorum.backup.s3.region=${BUCKET_REGION}
+    kvorum.backup.s3.access-key=${BUCKET_ACCESS_KEY}
+    kvorum.backup.s3.secret-key=${BUCKET_SECRET_KEY}
   # A pod comes back at a new IP address, and the JVM would remember the old one for 30 s.
   dns.properties: |
     networkaddress.cache.ttl=1
@@ -28,6 +40,11 @@ data:
   kv: |
     exec java -Xmx128m -jar /app/kv.jar "$@" --at "$POD_NAME.$DOMAIN:7101" \
       --tls-cert /tls/tls.crt --tls-key /tls/tls.key --tls-ca /tls/ca.crt
+  # kubectl exec kv-0 -- sh /config/kv-bucket backups list s3://BUCKET/PREFIX
+  kv-bucket: |
+    printf %s "$BUCKET_SECRET_KEY" | java -Xmx256m -jar /app/kv.jar "$@" \
+      --s3-endpoint "$BUCKET_ENDPOINT" --s3-region "$BUCKET_REGION" \
+      --s3-access-key "$BUCKET_ACCESS_KEY" --s3-secret-key-file /dev/stdin
 ---
 # Gives each pod its name. A pod must be found before it can become ready.
 apiVersion: v1
@@ -68,7 +85,8 @@ spec:
   serviceName: kv
   replicas: 3 # change it with scale.sh first
   podManagementPolicy: Parallel # no pod becomes ready alone
-  minReadySeconds: 35 # the cluster's DNS may tell a pod's old address for 30 s
+  updateStrategy: {type: OnDelete} # update.sh replaces the pods
+  minReadySeconds: 35 # update.sh waits so long: DNS may tell a pod's old address for 30 s
   selector:
     matchLabels: {app: kv}
   template:
@@ -78,7 +96,18 @@ spec:
       terminationGracePeriodSeconds: 60
       enableServiceLinks: false
       automountServiceAccountToken: false
-      securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {app: kv}
       affinity:
         podAntiAffinity: # two replicas on one machine would be lost together
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -94,8 +123,20 @@ spec:
             - -Djava.security.properties=/config/dns.properties
             - -jar
             - /app/notes.jar
-            - --spring.config.location=file:/config/application.properties
+            - --spring.config.location=file:/config/application.properties,file:/config/deployment.properties
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          lifecycle:
+            preStop: # the Service needs a moment to send no more requests
+              sleep: {seconds: 5}
+          envFrom:
+            - secretRef: {name: kv-bucket}
           env:
+            - name: CLUSTER
+              valueFrom: {configMapKeyRef: {name: kv-cluster, key: name}}
+            - name: ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NAMESPACE

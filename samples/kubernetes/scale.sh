@@ -12,7 +12,14 @@ case $wanted in
     exit 2
     ;;
 esac
-now=$(kubectl get statefulset kv -o 'jsonpath={.spec.replicas}')
+now=$(kubectl get statefulset kv -o 'jsonpath={.spec.replicas}:{.spec.ordinals.start}')
+case $now in
+  *:[1-9]*)
+    echo "a recovery is under way: end it with recovery.sh join" >&2
+    exit 1
+    ;;
+esac
+now=${now%:*}
 
 # drain FROM TO OPTION...: the pods from one number up to, but without, another one.
 # The command runs in the first of the three seeds that answers.

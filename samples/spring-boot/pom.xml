@@ -43,6 +43,11 @@
       <groupId>io.kvorum</groupId>
       <artifactId>kvorum-spring-boot-starter</artifactId>
     </dependency>
+    <!-- Backups in a bucket, as samples/kubernetes keeps them. -->
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>kv-s3</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webmvc</artifactId>

@@ -1,0 +1,115 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# Begins a new cluster from a volume that is left, or from the bucket, in the current namespace of
+# kubectl. It deletes no volume. docs/guide/kubernetes.md has the steps.
+set -eu
+
+usage() {
+  cat >&2 <<END
+usage: recovery.sh inspect POD             print where the log on the volume of POD ends
+       recovery.sh recover POD CLUSTER     start POD alone, as the new cluster CLUSTER
+       recovery.sh restore CLUSTER [TIME]  start kv-0 alone, from the bucket; TIME as 2026-05-31T18:30:00Z
+       recovery.sh join PODS               start the others, up to PODS, which are 3 or more
+END
+  exit 2
+}
+
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+field() { kubectl get statefulset kv -o "jsonpath={$1}"; }
+
+check_pod() {
+  case ${pod#kv-} in "$pod" | '' | *[!0-9]* | 0?*) usage ;; esac
+}
+
+check_cluster() {
+  case $cluster in '' | [!A-Za-z0-9]* | *[!A-Za-z0-9._-]*) usage ;; esac
+  old=$(kubectl get configmap kv-cluster -o 'jsonpath={.data.name}')
+  [ "$cluster" != "$old" ] || fail "the new cluster needs another name than $old"
+}
+
+check_stopped() {
+  replicas=$(field .spec.replicas)
+  [ "$replicas" = 0 ] || fail "stop all pods first: kubectl scale statefulset kv --replicas=0"
+  kubectl wait pods -l app=kv --for=delete --timeout=2m >/dev/null ||
+    fail "some pods have not ended. If their machine is gone for good, delete them with --force"
+}
+
+has_volume() {
+  claim=$(kubectl get persistentvolumeclaim "data-$pod" --ignore-not-found -o name) || exit
+  [ -n "$claim" ]
+}
+
+# Runs a Job to its end, which its activeDeadlineSeconds bound, and prints its output.
+run() {
+  image=$(field '.spec.template.spec.containers[0].image')
+  sed "s|@IMAGE@|$image|; s|@POD@|$pod|; s|@CLUSTER@|$cluster|; s|@TIME@|$time|" \
+    "$(dirname "$0")/$1" | kubectl create -f -
+  while :; do
+    state=$(kubectl get job kv-recovery -o 'jsonpath={.status.conditions[?(@.status=="True")].type}')
+    case $state in *Complete* | *Failed*) break ;; esac
+    sleep 1
+  done
+  kubectl logs job/kv-recovery || echo "the output of the Job is not available" >&2
+  kubectl delete job kv-recovery --cascade=foreground --timeout=2m # its pod holds the volume
+  case $state in *Failed*) fail "the Job has failed" ;; esac
+}
+
+# Empty seeds that started without this pod would form a cluster of their own.
+start_alone() {
+  kubectl patch configmap kv-cluster -p "{\"data\": {\"name\": \"$cluster\"}}"
+  kubectl patch statefulset kv -p "{\"spec\": {\"replicas\": 1, \"ordinals\": {\"start\": ${pod#kv-}}}}"
+  await_ready "$pod"
+  echo "$pod runs alone. Check its data, delete the other volumes, and run recovery.sh join"
+}
+
+await_ready() {
+  kubectl wait "pod/$1" --for=create --timeout=2m >/dev/null
+  kubectl wait "pod/$1" --for=condition=Ready --timeout=1h
+}
+
+pod='' cluster='' time=''
+case ${1:-}:$# in
+  inspect:2 | recover:3)
+    pod=$2 cluster=${3:-}
+    check_pod
+    [ "$1" = inspect ] || check_cluster
+    check_stopped
+    has_volume || fail "$pod has no volume"
+    run recover.yaml
+    [ "$1" = inspect ] || start_alone
+    ;;
+  restore:2 | restore:3)
+    pod=kv-0 cluster=$2 time=${3-}
+    case $#:$time in 3: | 3:*[!0-9TZ:.+-]*) usage ;; esac
+    check_cluster
+    check_stopped
+    if ! has_volume; then
+      spec=$(field '.spec.volumeClaimTemplates[0].spec')
+      kubectl create -f - <<END
+{"apiVersion": "v1", "kind": "PersistentVolumeClaim",
+ "metadata": {"name": "data-$pod", "labels": {"app": "kv"}}, "spec": $spec}
+END
+    fi
+    run restore.yaml
+    start_alone
+    ;;
+  join:2)
+    case $2 in '' | *[!0-9]* | 0* | 1 | 2) usage ;; esac
+    replicas=$(field .spec.replicas)
+    first=$(field .spec.ordinals.start)
+    pod=kv-${first:-0}
+    [ "$replicas" = 1 ] || fail "no pod runs alone: recover or restore first"
+    [ "$2" -gt "${pod#kv-}" ] || fail "$pod has the only copy, and is not among $2 pods"
+    old=$(kubectl get persistentvolumeclaims -l app=kv --field-selector "metadata.name!=data-$pod" \
+      -o 'jsonpath={.items[*].metadata.name}')
+    [ -z "$old" ] || fail "the others need empty volumes: kubectl delete pvc $old"
+    await_ready "$pod"
+    kubectl patch statefulset kv -p "{\"spec\": {\"replicas\": $2, \"ordinals\": {\"start\": 0}}}"
+    ;;
+  *) usage ;;
+esac
