@@ -232,7 +232,8 @@ class BucketBackupTest {
       Commit unused = node.kv().put(KEY, bytes("one"));
       Requests.Delay manifest = requests.delayNextWrite(key -> key.endsWith("/MANIFEST"));
       var failed = CompletableFuture.runAsync(() -> node.backup(bucket.path()));
-      String half = manifest.begun().join().replace("MANIFEST", "");
+      CompletableFuture.anyOf(manifest.begun(), failed).join();
+      String half = manifest.awaitBegin().replace("MANIFEST", "");
       assertThat(BackupFolder.holdsBackups(other.path())).isFalse();
       assertThatThrownBy(() -> node.backup(other.path())).isInstanceOf(StoreLockedException.class);
       manifest.end().completeExceptionally(new IllegalStateException("the writer has died"));
@@ -264,7 +265,7 @@ class BucketBackupTest {
       Commit first = BackupFolder.list(old.path()).get(0).last();
       Requests.Delay delay = ofOld.delayNextWrite(key -> key.contains(delayed));
       unused = node.kv().put(KEY, bytes("two"));
-      String key = delay.begun().join();
+      String key = delay.awaitBegin();
 
       unused = node.kv().put(KEY, bytes("three"));
       ofNew.isLater = true;

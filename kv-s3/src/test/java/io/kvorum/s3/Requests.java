@@ -7,6 +7,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import software.amazon.awssdk.core.exception.SdkClientException;
@@ -34,7 +35,13 @@ final class Requests implements ExecutionInterceptor {
 
   /** A write that has passed all checks of its writer, and has not reached the server. */
   record Delay(
-      Predicate<String> key, CompletableFuture<String> begun, CompletableFuture<Void> end) {}
+      Predicate<String> key, CompletableFuture<String> begun, CompletableFuture<Void> end) {
+
+    /** Returns the key of the write. */
+    String awaitBegin() {
+      return begun.orTimeout(2, TimeUnit.MINUTES).join();
+    }
+  }
 
   S3Folder open(S3Folder.Builder folder) {
     folder.interceptors = List.of(this);
