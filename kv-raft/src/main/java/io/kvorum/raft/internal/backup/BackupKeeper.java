@@ -250,6 +250,9 @@ public final class BackupKeeper extends ClusterBackup {
     }
     LogRun newest = runs.get(runs.size() - 1);
     if (!newest.history().equals(HistoryName.of(source.lineage()))) {
+      if (!isReady) {
+        return; // a node that joins has no history yet
+      }
       throw new IOException(
           "its newest commits are those of another cluster, or from before a restore or recovery");
     }
