@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.testkit.simulation.kernel.Kernel;
+import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.world.SimNetwork;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,6 +34,7 @@ final class Scenario {
   private final Operator operator;
   private final Faults faults;
   private final BadDays badDays;
+  private boolean mayStrike;
 
   private Scenario(Kernel kernel) {
     this.kernel = kernel;
@@ -52,6 +54,7 @@ final class Scenario {
 
   private void run() {
     kernel.note(deployment.shape.toString());
+    strikeAt("step: a move has closed its range", "RangeMigration.give");
     operator.setUp();
     strike(random.nextInt(4), () -> {});
     heal();
@@ -137,9 +140,27 @@ final class Scenario {
     int longestPause = List.of(300, 1_500, 3_000).get(random.nextInt(3));
     for (int i = 0; i < count; i++) {
       faults.strike();
+      mayStrike = true;
       kernel.sleep(MILLISECONDS.toNanos(random.nextInt(longestPause)));
+      mayStrike = false;
       between.run();
     }
+  }
+
+  /* A step of a few milliseconds would hardly ever meet a fault by chance. */
+  private void strikeAt(String step, String method) {
+    SimProcess world = SimProcess.current();
+    kernel.countCalls(step, method);
+    kernel.onCount(
+        step,
+        () ->
+            world.later(
+                0,
+                () -> {
+                  if (mayStrike) {
+                    faults.strike();
+                  }
+                }));
   }
 
   private void heal() {

@@ -53,6 +53,7 @@ public final class Kernel {
   private final Map<String, SimProcess> processes = new LinkedHashMap<>();
   private final List<Event> events = new ArrayList<>();
   private final Map<String, long[]> counts = new HashMap<>();
+  private final Map<String, Runnable> reactions = new HashMap<>();
   private @Nullable Path folder;
 
   private record Event(long nanos, String process, String text) {
@@ -171,6 +172,15 @@ public final class Kernel {
 
   public void count(String what) {
     counter(what)[0]++;
+    Runnable reaction = reactions.get(what);
+    if (reaction != null) {
+      reaction.run();
+    }
+  }
+
+  /** Runs code at each {@link #count} of something, in the counting thread. It must not block. */
+  public void onCount(String what, Runnable reaction) {
+    reactions.put(what, reaction);
   }
 
   /** Lists a rare path, which some seed of a long run must {@link #count}. */
