@@ -139,7 +139,7 @@ public final class KvCluster {
    */
   public void setZone(String zone) {
     ArgumentChecks.notNull(zone, "zone");
-    control.setZone(services.replicas().first().host().id(), zone);
+    control.setZone(services.replicas().first().context().id(), zone);
   }
 
   /**

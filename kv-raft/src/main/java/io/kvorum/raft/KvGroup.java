@@ -70,7 +70,7 @@ public final class KvGroup {
 
   /** The members of the group, by name, and how each of them does. */
   public SortedMap<String, GroupMember> members() {
-    return serving().membership().members().join();
+    return lifecycle().membership().members().join();
   }
 
   /**
@@ -80,13 +80,13 @@ public final class KvGroup {
   public void removeMember(String id, Duration timeout) {
     ArgumentChecks.notNull(id, "id");
     ArgumentChecks.notNull(timeout, "timeout");
-    serving().membership().change().remove(id, timeout);
+    lifecycle().membership().change().remove(id, timeout);
   }
 
   /** Moves leadership to a replica, as {@link KvNode#transferLeadership} does. */
   public void transferLeadership(String peerId, Duration timeout) {
     ArgumentChecks.notNull(peerId, "peerId");
-    serving().leadership().transfer(peerId, timeout);
+    lifecycle().leadership().transfer(peerId, timeout);
   }
 
   /**
@@ -134,8 +134,8 @@ public final class KvGroup {
    */
   public NodeStatistics statistics() {
     Replica replica = replica();
-    if (replica.state().serving().isClosing()) {
-      throw replica.state().serving().refusal();
+    if (replica.state().lifecycle().isClosing()) {
+      throw replica.state().lifecycle().refusal();
     }
     return replica.statistics().now();
   }
@@ -173,7 +173,7 @@ public final class KvGroup {
     ArgumentChecks.notNull(id, "id");
     ArgumentChecks.notNull(address, "address");
     ArgumentChecks.notNull(timeout, "timeout");
-    Replica group = serving();
+    Replica group = lifecycle();
     group.membership().change().add(id, Member.of(id, address).address(), timeout);
   }
 
@@ -183,13 +183,13 @@ public final class KvGroup {
     ArgumentChecks.notNull(id, "id");
     ArgumentChecks.notNull(address, "address");
     ArgumentChecks.notNull(timeout, "timeout");
-    Replica group = serving();
+    Replica group = lifecycle();
     group.membership().change().replace(old, id, Member.of(id, address).address(), timeout);
   }
 
   /** As {@link KvNode#featureLevel}, for this group. */
   public int featureLevel() {
-    Replica group = serving();
+    Replica group = lifecycle();
     return FeatureLevel.of(group.state().store());
   }
 
@@ -202,20 +202,20 @@ public final class KvGroup {
   /** As {@link KvNode#awaitApplied}, for this group. */
   public LogPosition awaitApplied(long index, Duration timeout) {
     Deadline deadline = replica().state().scheduler().deadline(timeout);
-    Replica group = serving();
+    Replica group = lifecycle();
     return Waiting.until(
         deadline, group.readTimestamps().applied(index, deadline), UnavailableException::new);
   }
 
   /** As {@link KvNode#hash}, for this group. */
   public ReplicaHash hash() {
-    return StoreHash.of(serving().state(), ReplicaHash::new);
+    return StoreHash.of(lifecycle().state(), ReplicaHash::new);
   }
 
   /** As {@link KvNode#checkpoint}, for this group. */
   public LogPosition checkpoint(Duration timeout) {
     Deadline deadline = replica().state().scheduler().deadline(timeout);
-    Replica group = serving();
+    Replica group = lifecycle();
     return Waiting.until(
         deadline, group.state().machine().checkpoint(timeout), UnavailableException::new);
   }
@@ -228,13 +228,13 @@ public final class KvGroup {
 
   /** As {@link KvNode#durablePosition}, for this group. */
   public LogPosition durablePosition() {
-    Replica group = serving();
+    Replica group = lifecycle();
     return group.state().store().durablePosition();
   }
 
   /** As {@link KvNode#logBacklog}, for this group. */
   public LogBacklog logBacklog() {
-    Replica group = serving();
+    Replica group = lifecycle();
     return new LogBacklog(
         group.server().firstIndex(),
         group.server().lastIndex(),
@@ -246,13 +246,13 @@ public final class KvGroup {
   }
 
   private Backups backups() {
-    Replica unused = serving();
+    Replica unused = lifecycle();
     return ReplicaAdmin.of(hosted).backups();
   }
 
-  private Replica serving() {
+  private Replica lifecycle() {
     Replica replica = replica();
-    replica.state().serving().check();
+    replica.state().lifecycle().check();
     return replica;
   }
 

@@ -443,7 +443,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
       String address = announced != null ? announced.address() : addressOfThisHost();
       String id = idInGroup;
       if (id == null) {
-        hostId = MemberNames.idOf(MemberNames.ownHost(namePatience(), scheduler));
+        hostId = MemberNames.idOf(MemberNames.ownHost(nameTimeout(), scheduler));
         id = DefaultId.of(dir, hostId);
       }
       self = Member.of(id, address);
@@ -518,10 +518,10 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
               + " the seeds, and on a shared host also peer(id). "
               + USUAL_WAY);
     }
-    return MemberNames.ownHost(namePatience(), scheduler) + ":" + ports.get(0);
+    return MemberNames.ownHost(nameTimeout(), scheduler) + ":" + ports.get(0);
   }
 
-  private Duration namePatience() {
+  private Duration nameTimeout() {
     return replicas > 0 && !seeds.isEmpty() ? startTimeout : Duration.ZERO;
   }
 
@@ -569,7 +569,7 @@ final class NodeBuilder implements KvNode.Builder, MovableClock, Wiretap.Target 
   }
 
   private void checkLoopback(Member self) {
-    InetAddress address = MemberNames.addressOf(self, namePatience(), scheduler);
+    InetAddress address = MemberNames.addressOf(self, nameTimeout(), scheduler);
     MemberNames.warnOfLoopback(self, address);
     if (!address.isLoopbackAddress() && transport.takesPlainText() && !insecureTransport) {
       throw new InvalidArgumentException(

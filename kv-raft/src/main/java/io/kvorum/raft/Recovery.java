@@ -281,15 +281,16 @@ public final class Recovery implements AutoCloseable {
 
   private Set<Blob> lackingAfterCopying(CheckpointableStore store, List<Path> directories)
       throws IOException {
-    BlobStore parts = BlobStore.open(dir.resolve("parts"));
+    BlobStore blobs = BlobStore.open(dir.resolve("parts"));
     Set<Blob> wanted = new HashSet<>();
     long unused = BlobReads.visit(store, wanted::add);
     Set<Blob> lacking = new HashSet<>();
-    for (Blob part : wanted) {
-      if (parts.read(part) == null) {
-        BackupBlobs.find(part, directories)
+    for (Blob wantedBlob : wanted) {
+      if (blobs.read(wantedBlob) == null) {
+        BackupBlobs.find(wantedBlob, directories)
             .ifPresentOrElse(
-                bytes -> parts.store(part, ByteBuffer.wrap(bytes)), () -> lacking.add(part));
+                bytes -> blobs.store(wantedBlob, ByteBuffer.wrap(bytes)),
+                () -> lacking.add(wantedBlob));
       }
     }
     return lacking;

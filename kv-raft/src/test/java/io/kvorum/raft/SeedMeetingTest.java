@@ -88,7 +88,7 @@ class SeedMeetingTest {
     String seed = address();
     KvNode a = found("a", seed, seed);
     KvNode b = join("b", seed);
-    String held = b.groups().first().host().settings().self().address();
+    String held = b.groups().first().context().settings().self().address();
     String elsewhere = address();
     KvNode.Builder twin = node("b", elsewhere, seed).dataDir(folder.resolve("twin"));
 
@@ -99,7 +99,7 @@ class SeedMeetingTest {
     for (String claimed : List.of(elsewhere, held)) {
       PeerRequest greeting =
           new PeerRequest.Greeting("b", "1/1/1", false, new TreeSet<>(Set.of("a", "b")), claimed);
-      assertThat(b.groups().first().seat().links().ask("a", greeting).join())
+      assertThat(b.groups().first().handle().links().ask("a", greeting).join())
           .isInstanceOfSatisfying(
               PeerAnswer.Refused.class, refused -> assertThat(refused.why()).contains(held));
     }
@@ -110,7 +110,7 @@ class SeedMeetingTest {
   }
 
   private static boolean knows(KvNode node, KvNode other) {
-    String address = other.groups().first().host().settings().self().address();
+    String address = other.groups().first().context().settings().self().address();
     return address.equals(node.groups().first().membership().all().get(other.id()));
   }
 

@@ -55,7 +55,7 @@ public final class ApplyQueue {
     items.add(item);
     added++;
     queuedBytes += item.bytes();
-    if (isGroupFull() || item.position().index() >= wanted) {
+    if (isBatchFull() || item.position().index() >= wanted) {
       notifyAll();
     }
     return true;
@@ -73,20 +73,20 @@ public final class ApplyQueue {
       wait();
     }
     gather();
-    List<ApplyItem> group = new ArrayList<>();
+    List<ApplyItem> batch = new ArrayList<>();
     long bytes = 0;
-    while (!closed && !items.isEmpty() && group.size() < limits.maxGroupEntries()) {
+    while (!closed && !items.isEmpty() && batch.size() < limits.maxGroupEntries()) {
       long next = items.element().bytes();
-      if (!group.isEmpty() && bytes + next > limits.maxGroupBytes()) {
+      if (!batch.isEmpty() && bytes + next > limits.maxGroupBytes()) {
         break;
       }
       bytes += next;
-      group.add(items.remove());
+      batch.add(items.remove());
     }
     queuedBytes -= bytes;
-    taken = group.size();
+    taken = batch.size();
     notifyAll();
-    return group;
+    return batch;
   }
 
   /*
@@ -96,7 +96,7 @@ public final class ApplyQueue {
   private void gather() throws InterruptedException {
     long begin = System.nanoTime();
     long last = expected.getAsLong();
-    while (!closed && !isGroupFull() && items.getLast().position().index() < last) {
+    while (!closed && !isBatchFull() && items.getLast().position().index() < last) {
       long left = gatherNanos - (System.nanoTime() - begin);
       if (left <= 0) {
         break;
@@ -107,7 +107,7 @@ public final class ApplyQueue {
     wanted = Long.MIN_VALUE;
   }
 
-  private boolean isGroupFull() {
+  private boolean isBatchFull() {
     return items.size() >= limits.maxGroupEntries() || queuedBytes >= limits.maxGroupBytes();
   }
 

@@ -78,7 +78,7 @@ class CertificateWarningsTest {
 
   private static void look(TlsOptions options, int times) {
     for (int i = 0; i < times; i++) {
-      options.transport().tls().look();
+      options.transport().tls().poll();
     }
   }
 }

@@ -43,14 +43,14 @@ import java.util.stream.Stream;
  * A backup, as its file {@code BACKUP} describes it.
  *
  * @param blobs the number of its blobs; empty in a backup of release 0.3 or earlier
- * @param lostParts hashes of the blobs that no replica had when it was taken
+ * @param lostBlobs hashes of the blobs that no replica had when it was taken
  * @param lostKeys the keys that need these blobs
  */
 public record BackupNote(
     Backup backup,
     HistoryName history,
     OptionalInt blobs,
-    Set<String> lostParts,
+    Set<String> lostBlobs,
     List<byte[]> lostKeys) {
 
   static final String FILE = "BACKUP";
@@ -184,12 +184,12 @@ public record BackupNote(
   }
 
   static byte[] encode(
-      long timestamp, HistoryName history, int blobs, Set<Blob> lostParts, List<byte[]> lostKeys) {
+      long timestamp, HistoryName history, int blobs, Set<Blob> lostBlobs, List<byte[]> lostKeys) {
     StringBuilder text = new StringBuilder(HEAD);
     text.append("commit ").append(timestamp).append('\n');
     text.append("history ").append(history.encode()).append('\n');
     text.append("parts ").append(blobs).append('\n');
-    lostParts.forEach(part -> text.append("lost-part ").append(part.sha256()).append('\n'));
+    lostBlobs.forEach(blob -> text.append("lost-part ").append(blob.sha256()).append('\n'));
     lostKeys.forEach(
         key -> text.append("lost-key ").append(HexFormat.of().formatHex(key)).append('\n'));
     return text.toString().getBytes(US_ASCII);
@@ -275,8 +275,8 @@ public record BackupNote(
 
   private void verifyBlobs() {
     try {
-      for (Blob part : parts()) {
-        byte[] unused = BackupBlobs.read(part, List.of(BackupBlobs.directory(path())));
+      for (Blob blob : blobFiles()) {
+        byte[] unused = BackupBlobs.read(blob, List.of(BackupBlobs.directory(path())));
       }
     } catch (IOException e) {
       throw damaged(path(), e);
@@ -296,7 +296,8 @@ public record BackupNote(
         files.addAll(listedBlobs());
         exists = new HashSet<>(bucket.files(path()))::contains;
       } else {
-        parts().forEach(part -> files.add(BackupBlobs.directory(path()).resolve(part.sha256())));
+        blobFiles()
+            .forEach(blob -> files.add(BackupBlobs.directory(path()).resolve(blob.sha256())));
       }
       for (Path file : files) {
         if (!exists.test(file)) {
@@ -312,21 +313,21 @@ public record BackupNote(
   }
 
   /* In a bucket the noted number spares a download of the store. */
-  private List<Blob> parts() throws IOException {
+  private List<Blob> blobFiles() throws IOException {
     if (BackupStorage.isBucket(path()) && blobs.isPresent()) {
-      List<Blob> parts = new ArrayList<>();
+      List<Blob> found = new ArrayList<>();
       for (Path file : listedBlobs()) {
         int length = (int) Files.size(file); // a wrong one fails the hash
-        parts.add(new Blob(String.valueOf(file.getFileName()), Math.max(1, length)));
+        found.add(new Blob(String.valueOf(file.getFileName()), Math.max(1, length)));
       }
-      return parts;
+      return found;
     }
     return withDatabase(
         path(),
         database -> {
           try (StoredRecords records = StoredRecords.openDatabase(database)) {
             return BackupBlobs.wanted(records).stream()
-                .filter(part -> !lostParts.contains(part.sha256()))
+                .filter(blob -> !lostBlobs.contains(blob.sha256()))
                 .toList();
           }
         });

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class BackupSource implements LogSource {
 
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(2);
-  private static final Duration PART_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration BLOB_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(3);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -57,7 +57,7 @@ public final class BackupSource implements LogSource {
   private final Supplier<Commit> applied;
   private final BooleanSupplier isReady;
   private final Cancellation closing;
-  private final BlobSource parts;
+  private final BlobSource blobs;
   private final BlobReaders readers;
   private final Ticker ticker;
 
@@ -68,7 +68,7 @@ public final class BackupSource implements LogSource {
    * @param applied the last entry that can be read in the store; committed, therefore
    * @param isReady whether the replica keeps up with its group
    * @param closing cancels running copies when the replica closes
-   * @param parts where the bytes of large values are
+   * @param blobs where the bytes of large values are
    * @param readers of this node, whose blobs are not deleted
    * @param isSpread whether a backup of this group alone would lack keys of its store
    */
@@ -79,7 +79,7 @@ public final class BackupSource implements LogSource {
       Supplier<Commit> applied,
       BooleanSupplier isReady,
       Cancellation closing,
-      BlobSource parts,
+      BlobSource blobs,
       BlobReaders readers,
       BooleanSupplier isSpread,
       Ticker ticker) {
@@ -90,7 +90,7 @@ public final class BackupSource implements LogSource {
     this.applied = applied;
     this.isReady = isReady;
     this.closing = closing;
-    this.parts = parts;
+    this.blobs = blobs;
     this.readers = readers;
     this.ticker = ticker;
   }
@@ -237,8 +237,8 @@ public final class BackupSource implements LogSource {
 
         @Override
         public InputStream open(String path) throws IOException {
-          Optional<Blob> part = BackupBlobs.blob(path);
-          return part.isPresent() ? BackupSource.this.open(part.get()) : files.open(path);
+          Optional<Blob> blob = BackupBlobs.blob(path);
+          return blob.isPresent() ? BackupSource.this.open(blob.get()) : files.open(path);
         }
 
         @Override
@@ -269,9 +269,9 @@ public final class BackupSource implements LogSource {
   }
 
   @Override
-  public InputStream open(Blob part) {
+  public InputStream open(Blob blob) {
     return new ByteArrayInputStream(
-        parts.find(part, ticker.deadline(PART_TIMEOUT)).orElse(new byte[0]));
+        blobs.find(blob, ticker.deadline(BLOB_TIMEOUT)).orElse(new byte[0]));
   }
 
   @Override

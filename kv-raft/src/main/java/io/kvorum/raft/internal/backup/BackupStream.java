@@ -36,7 +36,7 @@ final class BackupStream {
   private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
 
   private static final byte[] MAGIC = "KVPARTS1".getBytes(US_ASCII);
-  private static final int PART = 1;
+  private static final int BLOB = 1;
   private static final int END = 0;
 
   private BackupStream() {}
@@ -44,9 +44,9 @@ final class BackupStream {
   /**
    * Writes a backup, and leaves the stream open.
    *
-   * @param parts gives the bytes of blobs until this call returns
+   * @param blobs gives the bytes of blobs until this call returns
    */
-  static void write(CheckpointableStore store, BackupBlobs.Source parts, OutputStream out)
+  static void write(CheckpointableStore store, BackupBlobs.Source blobs, OutputStream out)
       throws IOException {
     // A blob that the snapshot refers to either existed before the snapshot, or was added meanwhile
     // and still exists: a value stays for the retention, which is longer than this call takes.
@@ -55,7 +55,7 @@ final class BackupStream {
     try (MvccSnapshot snapshot = store.snapshot()) {
       unused = BlobReads.visit(store, wanted::add);
       if (!wanted.isEmpty()) {
-        Set<Blob> lost = write(wanted, parts, new DataOutputStream(out));
+        Set<Blob> lost = write(wanted, blobs, new DataOutputStream(out));
         if (!lost.isEmpty()) {
           LOG.warn("a backup stream {}", BackupBlobs.lacking(BlobReads.keys(store, lost)));
         }
@@ -65,17 +65,17 @@ final class BackupStream {
   }
 
   /* Returns the blobs that no replica has. */
-  private static Set<Blob> write(Set<Blob> wanted, BackupBlobs.Source parts, DataOutputStream out)
+  private static Set<Blob> write(Set<Blob> wanted, BackupBlobs.Source blobs, DataOutputStream out)
       throws IOException {
     out.write(MAGIC);
     Set<Blob> lost = new HashSet<>();
-    for (Blob part : wanted) {
-      Optional<byte[]> content = BackupBlobs.fetch(part, parts);
+    for (Blob blob : wanted) {
+      Optional<byte[]> content = BackupBlobs.fetch(blob, blobs);
       if (content.isEmpty()) {
-        lost.add(part);
+        lost.add(blob);
       } else {
-        out.writeByte(PART);
-        out.write(part.encode());
+        out.writeByte(BLOB);
+        out.write(blob.encode());
         out.write(content.get());
       }
     }
@@ -90,11 +90,11 @@ final class BackupStream {
    * @param in must support marks
    * @throws StoreCorruptException if a blob was cut or changed
    */
-  static void read(InputStream in, CheckpointableStore store, LocalBlobs parts) throws IOException {
+  static void read(InputStream in, CheckpointableStore store, LocalBlobs blobs) throws IOException {
     in.mark(MAGIC.length);
     if (Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
       try {
-        readParts(new DataInputStream(in), parts);
+        readBlobs(new DataInputStream(in), blobs);
       } catch (EOFException e) {
         throw new StoreCorruptException("the backup is cut within a large value", e);
       }
@@ -104,24 +104,24 @@ final class BackupStream {
     store.restore(in);
   }
 
-  private static void readParts(DataInputStream in, LocalBlobs parts) throws IOException {
+  private static void readBlobs(DataInputStream in, LocalBlobs blobs) throws IOException {
     for (int next = in.readByte(); next != END; next = in.readByte()) {
       byte[] head = new byte[Blob.ENCODED_BYTES];
       in.readFully(head);
-      Blob part = next == PART ? part(head) : null;
-      if (part == null || part.length() > BlobStore.BLOB_BYTES) {
+      Blob blob = next == BLOB ? blob(head) : null;
+      if (blob == null || blob.length() > BlobStore.BLOB_BYTES) {
         throw new StoreCorruptException("the backup is damaged where a large value begins", null);
       }
-      byte[] content = new byte[part.length()];
+      byte[] content = new byte[blob.length()];
       in.readFully(content);
-      if (!Blob.of(ByteBuffer.wrap(content)).equals(part)) {
+      if (!Blob.of(ByteBuffer.wrap(content)).equals(blob)) {
         throw new StoreCorruptException("the backup is damaged within a large value", null);
       }
-      parts.store(part, ByteBuffer.wrap(content));
+      blobs.store(blob, ByteBuffer.wrap(content));
     }
   }
 
-  private static @Nullable Blob part(byte[] encoded) {
+  private static @Nullable Blob blob(byte[] encoded) {
     try {
       return Blob.decode(encoded);
     } catch (MalformedCommandException e) {

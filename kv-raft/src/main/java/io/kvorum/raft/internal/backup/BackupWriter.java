@@ -144,7 +144,7 @@ final class BackupWriter implements CheckpointExport.Note {
     lost =
         BackupBlobs.add(
             wanted,
-            part -> checkpoint.open(BackupBlobs.path(part)),
+            blob -> checkpoint.open(BackupBlobs.path(blob)),
             new BlobIndex(folder),
             BackupBlobs.directory(backup),
             cancel,
@@ -172,7 +172,7 @@ final class BackupWriter implements CheckpointExport.Note {
 
   @Override
   public boolean keeps(Path existing) throws IOException {
-    return sound(existing).filter(note -> note.lostParts().size() <= lost.size()).isPresent();
+    return sound(existing).filter(note -> note.lostBlobs().size() <= lost.size()).isPresent();
   }
 
   private Optional<BackupNote> sound(Path existing) throws IOException {

@@ -89,7 +89,7 @@ final class FolderCheck {
             base,
             (file, entry) ->
                 (next == null || !Positions.isBehind(next.position(), entry.position()))
-                    && hasParts(file, entry));
+                    && hasBlobs(file, entry));
     if (next == null && !walk.isStopped()) {
       walk.gap().ifPresent(gap -> problem(plan.folder(), gap));
     } else {
@@ -98,10 +98,10 @@ final class FolderCheck {
     return walk.end();
   }
 
-  private boolean hasParts(LogFile file, LogReplay.Entry entry) throws IOException {
+  private boolean hasBlobs(LogFile file, LogReplay.Entry entry) throws IOException {
     try {
-      for (Blob part : BackupBlobs.wanted(entry)) {
-        byte[] unused = BackupBlobs.read(part, List.of(BackupBlobs.directory(file)));
+      for (Blob blob : BackupBlobs.wanted(entry)) {
+        byte[] unused = BackupBlobs.read(blob, List.of(BackupBlobs.directory(file)));
       }
       return true;
     } catch (StoreCorruptException e) {

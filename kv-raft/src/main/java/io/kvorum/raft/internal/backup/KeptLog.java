@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeptLog implements AutoCloseable {
 
-  private static final int FILES_PER_LOOK = 50;
-  private static final int OBJECTS_PER_LOOK = 5;
+  private static final int FILES_PER_POLL = 50;
+  private static final int OBJECTS_PER_POLL = 5;
 
   private final Path folder;
   private final List<LogRun> earlier;
@@ -143,9 +143,9 @@ final class KeptLog implements AutoCloseable {
                 throw new CancelledException("a backup was broken off");
               }
               needed.add(file.path());
-              List<Path> parts = files(file, BackupBlobs.wanted(entry));
-              needed.addAll(parts);
-              return parts.stream().allMatch(Files::exists);
+              List<Path> blobFiles = files(file, BackupBlobs.wanted(entry));
+              needed.addAll(blobFiles);
+              return blobFiles.stream().allMatch(Files::exists);
             });
     if (walk.isStopped() || walk.damage().isPresent()) {
       return Optional.empty();
@@ -172,8 +172,8 @@ final class KeptLog implements AutoCloseable {
         .map(found -> new Tip(found, file, end, Optional.ofNullable(lastCommand.get()), needed));
   }
 
-  private static List<Path> files(LogFile log, Set<Blob> parts) {
-    return parts.stream().map(part -> BackupBlobs.directory(log).resolve(part.sha256())).toList();
+  private static List<Path> files(LogFile log, Set<Blob> wanted) {
+    return wanted.stream().map(blob -> BackupBlobs.directory(log).resolve(blob.sha256())).toList();
   }
 
   /** The last entry that was added. */
@@ -198,7 +198,7 @@ final class KeptLog implements AutoCloseable {
 
   /** A file that the newest state needs and that is gone. Each call checks the next few files. */
   Optional<Path> lostFile() {
-    int most = isInBucket ? OBJECTS_PER_LOOK : FILES_PER_LOOK;
+    int most = isInBucket ? OBJECTS_PER_POLL : FILES_PER_POLL;
     for (int i = Math.min(needed.size(), most); i > 0; i--) {
       Path file = needed.remove();
       needed.add(file);
@@ -210,14 +210,14 @@ final class KeptLog implements AutoCloseable {
   }
 
   /** Adds the next entry with its blobs; false, without the entry, if a blob is on no replica. */
-  boolean add(LogReplay.Entry entry, BackupBlobs.Source parts, Cancellation cancel)
+  boolean add(LogReplay.Entry entry, BackupBlobs.Source source, Cancellation cancel)
       throws IOException {
     if (writer.isFull() || (fileBegins.contains(last) && !writer.file().begin().equals(last))) {
       beginFile();
     }
     Path directory = BackupBlobs.directory(writer.file());
     Set<Blob> wanted = BackupBlobs.wanted(entry);
-    if (!BackupBlobs.add(wanted, parts, blobs, directory, cancel, ticker).isEmpty()) {
+    if (!BackupBlobs.add(wanted, source, blobs, directory, cancel, ticker).isEmpty()) {
       return false;
     }
     needed.addAll(files(writer.file(), wanted));

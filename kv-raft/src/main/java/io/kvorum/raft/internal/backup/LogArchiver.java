@@ -43,7 +43,7 @@ public final class LogArchiver extends ContinuousBackup {
 
   // Each request to a bucket costs money.
   private static final long BUCKET_ROUND_MILLIS = 1_000;
-  private static final long BUCKET_LOOK_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long BUCKET_POLL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final String replica;
   private final LogSource source;
@@ -63,7 +63,7 @@ public final class LogArchiver extends ContinuousBackup {
 
   // Confined to the archiver's thread.
   private BackupStorage.@Nullable Lock lock;
-  private long lookedNanos;
+  private long polledNanos;
   private @Nullable KeptLog log;
   private LogSource.@Nullable Hold held;
 
@@ -248,10 +248,10 @@ public final class LogArchiver extends ContinuousBackup {
       lock.check();
     }
     if (current != null) {
-      if (BackupStorage.isBucket(folder) && scheduler.nanos() - lookedNanos < BUCKET_LOOK_NANOS) {
+      if (BackupStorage.isBucket(folder) && scheduler.nanos() - polledNanos < BUCKET_POLL_NANOS) {
         return current;
       }
-      lookedNanos = scheduler.nanos();
+      polledNanos = scheduler.nanos();
       checkInPlace(current);
       if (!current.hasOtherBackups()) {
         Optional<Path> lost = current.lostFile();
@@ -268,7 +268,7 @@ public final class LogArchiver extends ContinuousBackup {
       BackupStorage storage = BackupStorage.of(folder);
       storage.create(LogFile.directory(folder));
       lock = storage.lock(LogFile.directory(folder));
-      lookedNanos = scheduler.nanos();
+      polledNanos = scheduler.nanos();
     }
     if (held == null) {
       held = source.hold(); // before checking how far the log reaches

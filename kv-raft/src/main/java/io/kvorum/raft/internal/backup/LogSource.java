@@ -45,7 +45,7 @@ public interface LogSource {
   LogReplay.@Nullable Entry entry(long index) throws IOException;
 
   /** The bytes of a blob of a large value; none if no replica has them. */
-  InputStream open(Blob part);
+  InputStream open(Blob blob);
 
   /** A checkpoint of everything that is applied by now, to be copied. */
   CheckpointExport.Source open();

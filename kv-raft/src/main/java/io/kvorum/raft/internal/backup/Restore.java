@@ -43,7 +43,7 @@ public final class Restore {
   /**
    * Fills the store.
    *
-   * @param parts gets the bytes of large values that are kept beside the log
+   * @param blobs gets the bytes of large values that are kept beside the log
    * @param source a folder of backups, one backup of it, or a file with a backup stream
    * @param upTo the last commit timestamp that is wanted; {@link MvccStore#LATEST} for everything.
    *     Only a folder has more than one moment
@@ -54,23 +54,23 @@ public final class Restore {
    *     before the wanted commit are not in the folder
    */
   public static Commit fill(
-      CheckpointableStore store, LocalBlobs parts, Path source, long upTo, Path scratch) {
+      CheckpointableStore store, LocalBlobs blobs, Path source, long upTo, Path scratch) {
     boolean isFolder = Files.isDirectory(source) && !BackupNote.isBackup(source);
     if (!isFolder && upTo != MvccStore.LATEST) {
       throw new InvalidArgumentException(
           source + " is a single backup, of one moment; name the folder to choose another moment");
     }
     if (isFolder) {
-      fromFolder(store, parts, source, upTo, false, scratch);
+      fromFolder(store, blobs, source, upTo, false, scratch);
     } else if (Files.isDirectory(source)) {
       BackupNote backup = BackupNote.read(source);
       try (Scratch copy = new Scratch(scratch)) {
         backup.copyStore(scratch);
         store.installCheckpoint(scratch);
       }
-      fillParts(store, parts, source, backup);
+      fillBlobs(store, blobs, source, backup);
     } else {
-      stream(store, parts, source);
+      stream(store, blobs, source);
     }
     return new Commit(store.lastCommitTs(), store.appliedPosition());
   }
@@ -83,8 +83,8 @@ public final class Restore {
    *     another group may have the rest of a transaction
    */
   public static Commit fillOneOfAll(
-      CheckpointableStore store, LocalBlobs parts, Path source, long moment, Path scratch) {
-    fromFolder(store, parts, source, moment, true, scratch);
+      CheckpointableStore store, LocalBlobs blobs, Path source, long moment, Path scratch) {
+    fromFolder(store, blobs, source, moment, true, scratch);
     return new Commit(store.lastCommitTs(), store.appliedPosition());
   }
 
@@ -129,7 +129,7 @@ public final class Restore {
 
   private static void fromFolder(
       CheckpointableStore store,
-      LocalBlobs parts,
+      LocalBlobs blobs,
       Path folder,
       long upTo,
       boolean isOfAll,
@@ -153,7 +153,7 @@ public final class Restore {
           throw refusal(plan, missing.get());
         }
       }
-      fillParts(store, parts, folder, base);
+      fillBlobs(store, blobs, folder, base);
       plan.damaged().values().forEach(damage -> LOG.warn("restored in spite of this: {}", damage));
     } catch (IOException e) {
       throw Folders.unreadable(folder, e);
@@ -194,22 +194,22 @@ public final class Restore {
         String.join("; ", reasons) + ". kv check prints the times that can be restored", null);
   }
 
-  private static void fillParts(
-      CheckpointableStore store, LocalBlobs parts, Path source, BackupNote base) {
+  private static void fillBlobs(
+      CheckpointableStore store, LocalBlobs blobs, Path source, BackupNote base) {
     Set<Blob> wanted = new LinkedHashSet<>();
     long unused = BlobReads.visit(store, wanted::add);
     Set<Blob> lost = new HashSet<>();
     try {
       BlobIndex index = new BlobIndex(source);
-      for (Blob part : wanted) {
-        List<Path> directories = index.directories(part);
-        Optional<byte[]> content = BackupBlobs.find(part, directories);
+      for (Blob blob : wanted) {
+        List<Path> directories = index.directories(blob);
+        Optional<byte[]> content = BackupBlobs.find(blob, directories);
         if (content.isPresent()) {
-          parts.store(part, ByteBuffer.wrap(content.get()));
-        } else if (base.lostParts().contains(part.sha256())) {
-          lost.add(part);
+          blobs.store(blob, ByteBuffer.wrap(content.get()));
+        } else if (base.lostBlobs().contains(blob.sha256())) {
+          lost.add(blob);
         } else {
-          throw BackupBlobs.missing(part, directories.isEmpty() ? List.of(source) : directories);
+          throw BackupBlobs.missing(blob, directories.isEmpty() ? List.of(source) : directories);
         }
       }
     } catch (IOException e) {
@@ -220,9 +220,9 @@ public final class Restore {
     }
   }
 
-  private static void stream(CheckpointableStore store, LocalBlobs parts, Path file) {
+  private static void stream(CheckpointableStore store, LocalBlobs blobs, Path file) {
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file), 1 << 16)) {
-      BackupStream.read(in, store, parts);
+      BackupStream.read(in, store, blobs);
     } catch (SnapshotFormatException e) {
       throw new StoreCorruptException(
           "the backup " + file + " is refused: " + e.getMessage() + "; use another one", e);

@@ -37,7 +37,7 @@ public final class BlobBacklog {
   private long heldIndex = -1;
   private long awaitedIndex = -1;
   private long wantedSinceNanos;
-  private int toldLost;
+  private int reportedLost;
 
   /**
    * @param replica its name in the log
@@ -140,13 +140,13 @@ public final class BlobBacklog {
       return;
     }
     heldIndex = Math.max(heldIndex, passIndex);
-    if (lost.size() > toldLost) {
+    if (lost.size() > reportedLost) {
       LOG.warn(
           "{}: {} parts of large values are lost: no member holds them. Their values cannot be"
               + " read; write them again, or delete them",
           replica,
           lost.size());
     }
-    toldLost = lost.size();
+    reportedLost = lost.size();
   }
 }

@@ -69,8 +69,8 @@ public final class BlobRepair implements AutoCloseable {
   // Confined to the repair thread.
   private Set<String> unwanted = Set.of(); // by the first scan of a round
   private Set<String> closedBefore = Set.of();
-  private long lookingNanos; // in this turn
-  private long lookedNanos; // when that began, or the last round ended
+  private long pollingNanos; // in this turn
+  private long polledNanos; // when that began, or the last round ended
 
   /**
    * @param groups names of all groups that have data on this node, open or not
@@ -91,7 +91,7 @@ public final class BlobRepair implements AutoCloseable {
     this.scheduler = scheduler;
     this.fetchNanos = fetchEvery.toNanos();
     this.deleteNanos = deleteAfter.toNanos();
-    this.lookedNanos = scheduler.nanos() - deleteNanos;
+    this.polledNanos = scheduler.nanos() - deleteNanos;
     this.thread = scheduler.thread("kvorum-" + node + "-parts", this::run);
   }
 
@@ -120,21 +120,21 @@ public final class BlobRepair implements AutoCloseable {
   private void run() {
     boolean isOpen = true;
     while (isOpen) {
-      lookingNanos = 0;
+      pollingNanos = 0;
       users.values().forEach(user -> attempt(() -> fetchMissing(user)));
       attempt(this::deleteUnwanted);
       long pause = Math.min(fetchNanos, deleteNanos);
-      isOpen = rest(lookingNanos) && doze(Math.max(pause, REST * lookingNanos));
+      isOpen = rest(pollingNanos) && doze(Math.max(pause, REST * pollingNanos));
     }
   }
 
   /* Counts the time that a scan takes, excluding waits for others. */
-  private long look(BlobUser user, Consumer<Blob> visitor) {
+  private long poll(BlobUser user, Consumer<Blob> visitor) {
     long begin = scheduler.nanos();
     try {
       return user.visit(visitor);
     } finally {
-      lookingNanos += scheduler.nanos() - begin;
+      pollingNanos += scheduler.nanos() - begin;
     }
   }
 
@@ -177,7 +177,7 @@ public final class BlobRepair implements AutoCloseable {
   private Set<Blob> missing(BlobUser user) {
     Set<Blob> missing = new LinkedHashSet<>();
     long unused =
-        look(
+        poll(
             user,
             blob -> {
               if (!store.has(blob)) {
@@ -211,7 +211,7 @@ public final class BlobRepair implements AutoCloseable {
 
   private void deleteUnwanted() throws IOException {
     long now = scheduler.nanos();
-    if (now - lookedNanos < deleteNanos || store.isEmpty()) {
+    if (now - polledNanos < deleteNanos || store.isEmpty()) {
       return;
     }
     if (unwanted.isEmpty()) {
@@ -219,16 +219,16 @@ public final class BlobRepair implements AutoCloseable {
       Optional<long[]> wanted = wanted();
       if (wanted.isPresent()) {
         unwanted = store.find(hash -> !isIn(wanted.get(), hash));
-        lookedNanos = scheduler.nanos(); // a reader begun by now may have seen more
+        polledNanos = scheduler.nanos(); // a reader begun by now may have seen more
       }
-    } else if (!readers.keepAllSince(lookedNanos)) {
+    } else if (!readers.keepAllSince(polledNanos)) {
       Optional<long[]> wanted = wanted();
       if (wanted.isPresent()) {
         for (String hash : unwanted) {
           boolean unused = !isIn(wanted.get(), hash) && store.delete(hash);
         }
         unwanted = Set.of();
-        lookedNanos = now;
+        polledNanos = now;
       }
     }
   }
@@ -255,7 +255,7 @@ public final class BlobRepair implements AutoCloseable {
     LongStream.Builder wanted = LongStream.builder();
     for (BlobUser user : all.values()) {
       long begun = user.catchUp(scheduler.deadline(CATCH_UP_TIMEOUT));
-      if (look(user, blob -> wanted.add(BlobReaders.digits(blob.sha256()))) <= begun) {
+      if (poll(user, blob -> wanted.add(BlobReaders.digits(blob.sha256()))) <= begun) {
         return Optional.empty();
       }
     }

@@ -192,7 +192,7 @@ final class CallTurns<S, V extends TransactionView> {
     IdentityHashMap<OpenTransaction, TransactionRequest> requests = new IdentityHashMap<>();
     for (OpenTransaction part : parts.values()) {
       TransactionRequest all = part.request();
-      if (!all.readRanges().isEmpty() || part.hasToldTimestamp() || !isSmall(all)) {
+      if (!all.readRanges().isEmpty() || part.hasExposedTimestamp() || !isSmall(all)) {
         return null;
       }
       requests.put(part, assuming(all, inherited.getOrDefault(part, List.of())));

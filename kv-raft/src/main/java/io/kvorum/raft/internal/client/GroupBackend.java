@@ -40,7 +40,7 @@ final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, Gr
    */
   @Override
   public CompletableFuture<Snapshot> begin(Deadline deadline) {
-    group.serving().check();
+    group.lifecycle().check();
     OptionalLong own = group.leaderTimestamp();
     return own.isPresent()
         ? CompletableFuture.completedFuture(new Snapshot(own.getAsLong(), false))
@@ -57,7 +57,7 @@ final class GroupBackend implements TransactionBackend<GroupBackend.Snapshot, Gr
     if (!group.followsClosely()) {
       return begin(deadline);
     }
-    group.serving().check();
+    group.lifecycle().check();
     return group.unconfirmedTimestamp(deadline).thenApply(readTs -> new Snapshot(readTs, false));
   }
 

@@ -10,7 +10,7 @@ import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.watch.ChangeWait;
 import io.kvorum.raft.internal.watch.CommitSource;
 import java.time.Duration;
@@ -91,7 +91,7 @@ public interface GroupClient {
   }
 
   /** Whether this client still takes calls for the group. */
-  Serving serving();
+  Lifecycle lifecycle();
 
   /**
    * The newest timestamp, if a replica of this node leads and has applied every write that earlier

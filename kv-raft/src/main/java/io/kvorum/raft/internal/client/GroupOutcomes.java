@@ -15,7 +15,7 @@ import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.submit.Submitter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -33,7 +33,7 @@ public final class GroupOutcomes {
   private final Submitter submitter;
   private final TimestampSource readTimestamps;
   private final CallThreads threads;
-  private final Serving serving;
+  private final Lifecycle lifecycle;
 
   /**
    * @param store as in {@link GroupReads}
@@ -43,18 +43,18 @@ public final class GroupOutcomes {
       Submitter submitter,
       TimestampSource readTimestamps,
       CallThreads threads,
-      Serving serving) {
+      Lifecycle lifecycle) {
     this.store = store;
     this.submitter = submitter;
     this.readTimestamps = readTimestamps;
     this.threads = threads;
-    this.serving = serving;
+    this.lifecycle = lifecycle;
   }
 
   /** Completes on a thread that must not be held up. */
   public CompletableFuture<RequestOutcome> outcomeOf(RequestId id, Deadline deadline) {
 
-    serving.check();
+    lifecycle.check();
     return readTimestamps
         .find(ReadOptions.linearizable(), deadline)
         .thenComposeAsync(applied -> decided(id, deadline), threads.readers())

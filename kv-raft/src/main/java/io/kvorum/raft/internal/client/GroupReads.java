@@ -10,7 +10,7 @@ import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +30,7 @@ public class GroupReads {
   private final LargeReads large;
   private final TimestampSource timestamps;
   private final Executor readers;
-  private final Serving serving;
+  private final Lifecycle lifecycle;
 
   /**
    * Creates the reads of a store.
@@ -43,17 +43,17 @@ public class GroupReads {
       LargeReads large,
       TimestampSource timestamps,
       Executor readers,
-      Serving serving) {
+      Lifecycle lifecycle) {
     this.store = store;
     this.large = large;
     this.timestamps = timestamps;
     this.readers = readers;
-    this.serving = serving;
+    this.lifecycle = lifecycle;
   }
 
   /** Creates reads of the same store as {@code other}. */
   GroupReads(GroupReads other, TimestampSource timestamps) {
-    this(other.store, other.large, timestamps, other.readers, other.serving);
+    this(other.store, other.large, timestamps, other.readers, other.lifecycle);
   }
 
   /** Entries, and the timestamp at which they were read. */
@@ -61,7 +61,7 @@ public class GroupReads {
 
   /** The same store, read at timestamps that are found in another way. */
   public final GroupReads with(TimestampSource other) {
-    return new GroupReads(store, large, other, readers, serving);
+    return new GroupReads(store, large, other, readers, lifecycle);
   }
 
   public final TimestampSource timestamps() {
@@ -83,7 +83,7 @@ public class GroupReads {
    * The entries of those keys that have a value, from one state, in the order of the keys given.
    */
   public List<KeyValue> getAll(List<byte[]> keys, ReadOptions options, Deadline deadline) {
-    serving.check();
+    lifecycle.check();
     return store
         .apply(deadline)
         .getAllAt(keys, await(timestamps.findAll(keys, options, deadline), deadline));
@@ -118,12 +118,12 @@ public class GroupReads {
   }
 
   private CompletableFuture<Long> find(byte[] key, ReadOptions options, Deadline deadline) {
-    serving.check();
+    lifecycle.check();
     return timestamps.find(key, options, deadline);
   }
 
   private CompletableFuture<Long> find(KeyRange range, ReadOptions options, Deadline deadline) {
-    serving.check();
+    lifecycle.check();
     return timestamps.find(range, options, deadline);
   }
 

@@ -20,8 +20,8 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.blob.BlobReplicator;
 import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.PendingWrite;
 import io.kvorum.raft.internal.submit.Submitter;
@@ -47,27 +47,27 @@ public final class GroupWrites {
   private final GroupLevel level;
   private final LongSupplier now;
   private final WriteLimits limits;
-  private final Serving serving;
+  private final Lifecycle lifecycle;
   private final AtomicLong lastOwnCommitTs = new AtomicLong();
-  private final BlobReplicator parts;
+  private final BlobReplicator blobs;
 
   /**
    * @param now the approximate timestamp of a commit made now
-   * @param parts stores the bytes of large values on the voters
+   * @param blobs stores the bytes of large values on the voters
    */
   public GroupWrites(
       Submitter submitter,
       GroupLevel level,
       LongSupplier now,
       WriteLimits limits,
-      Serving serving,
-      BlobReplicator parts) {
+      Lifecycle lifecycle,
+      BlobReplicator blobs) {
     this.submitter = submitter;
     this.level = level;
     this.now = now;
     this.limits = limits;
-    this.serving = serving;
-    this.parts = parts;
+    this.lifecycle = lifecycle;
+    this.blobs = blobs;
   }
 
   /** A write on its way. Its future completes on a thread that must not be held up. */
@@ -139,13 +139,13 @@ public final class GroupWrites {
   /** Replaces the chunks of an upload with references to blobs, in the calling thread. */
   Commit replace(long upload, InputStream value, Duration timeout) {
     checkServing();
-    return new BlobWrite(this, parts, timeout, new Relocation.Place(upload), value).run();
+    return new BlobWrite(this, blobs, timeout, new Relocation.Place(upload), value).run();
   }
 
   private Commit stream(StreamedPut put, InputStream value, Duration timeout) {
     checkServing();
     return level.has(Request.PARTS_LEVEL, submitter.scheduler().deadline(timeout))
-        ? new BlobWrite(this, parts, timeout, put, value).run()
+        ? new BlobWrite(this, blobs, timeout, put, value).run()
         : new LargeWrite(this, timeout, put, value).run();
   }
 
@@ -319,7 +319,7 @@ public final class GroupWrites {
    * a call: it would otherwise throttle itself.
    */
   void checkServing() {
-    serving.checkQuietly();
+    lifecycle.checkQuietly();
   }
 
   Duration uploadTimeToLive() {

@@ -208,13 +208,13 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
       }
     }
     Written written = new Written(new CompletableFuture<>());
-    tx.onCommit(written.told()::complete);
+    tx.onCommit(written.outcome()::complete);
     return written;
   }
 
-  private record Written(CompletableFuture<Commit> told) {
+  private record Written(CompletableFuture<Commit> outcome) {
     Commit commit() {
-      return told.join();
+      return outcome.join();
     }
   }
 
@@ -781,7 +781,7 @@ public final class KvClient implements ReplicatedKv, StoreLifeCycle, LeaseLog.So
 
   @Override
   public boolean isClosedForGood() {
-    return !mayBeRedirected.getAsBoolean() && router.group().serving().isClosing();
+    return !mayBeRedirected.getAsBoolean() && router.group().lifecycle().isClosing();
   }
 
   /**

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders readers, Ticker ticker) {
 
-  private static final Duration PART_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration BLOB_TIMEOUT = Duration.ofSeconds(30);
 
   /** These reads on the store as one call sees it. */
   LargeReads in(StoreReader ofCall) {
@@ -105,6 +105,6 @@ public record LargeReads(StoreReader store, BlobSource blobs, BlobReaders reader
   }
 
   private byte[] read(byte[] reference) {
-    return blobs.read(Blob.decode(reference), ticker.deadline(PART_TIMEOUT));
+    return blobs.read(Blob.decode(reference), ticker.deadline(BLOB_TIMEOUT));
   }
 }

@@ -86,7 +86,7 @@ public final class OneRange implements Routing, Routing.Target, RouteSource {
   @Override
   public CompletableFuture<Long> timestampOf(
       List<KeyRange> keys, ReadOptions options, Deadline deadline) {
-    group.serving().check();
+    group.lifecycle().check();
     return group.timestamps().find(options, deadline);
   }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Relocation {
 
-  private static final Duration PART_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration BLOB_TIMEOUT = Duration.ofMinutes(1);
 
   private final LargeReads reads;
   private final GroupWrites writes;
@@ -88,7 +88,7 @@ public final class Relocation {
   private boolean move(LargeReference large) {
     try (LargeValue value = reads.openInStore(large)) {
       if (value != null) {
-        Commit unused = writes.replace(large.id(), value, PART_TIMEOUT);
+        Commit unused = writes.replace(large.id(), value, BLOB_TIMEOUT);
       }
       return value != null;
     } catch (UnavailableException e) {

@@ -8,7 +8,7 @@ import io.kvorum.api.internal.LeaseLog.Loss;
 import io.kvorum.api.internal.LeaseReply;
 import io.kvorum.api.internal.SkippedTime;
 import io.kvorum.api.internal.StepResult;
-import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.txn.RunningBody;
 import io.kvorum.store.ArgumentChecks;
 import java.time.Duration;
@@ -32,7 +32,7 @@ final class StoreLeases implements LeaseLog {
 
   @Override
   public @Nullable String groupOf(KeyRange keys) {
-    router.group().serving().checkQuietly();
+    router.group().lifecycle().checkQuietly();
     Routing routing = router.routes().current();
     List<String> holders = routing.groupsOf(keys);
     return holders.size() == 1 && routing.writesOf(holders.get(0)).keepsLeases()
@@ -71,8 +71,8 @@ final class StoreLeases implements LeaseLog {
 
   @Override
   public boolean hasStopped() {
-    Serving serving = router.group().serving();
-    return serving.isClosing() || serving.failure().isPresent();
+    Lifecycle lifecycle = router.group().lifecycle();
+    return lifecycle.isClosing() || lifecycle.failure().isPresent();
   }
 
   @Override

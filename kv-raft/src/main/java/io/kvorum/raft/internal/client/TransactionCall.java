@@ -77,12 +77,12 @@ final class TransactionCall<S, V extends TransactionView, T extends @Nullable Ob
 
     /** This run as committed. Its end notifies the listener that the body may have registered. */
     Run<S, V, T> committed(Commit commit) {
-      Supplier<T> told =
+      Supplier<T> outcome =
           () -> {
             transaction.committed(commit);
             return end.get();
           };
-      return new Run<>(start, transaction, told, thrown);
+      return new Run<>(start, transaction, outcome, thrown);
     }
 
     /** A run whose end throws this as it is, a checked exception too. */

@@ -62,7 +62,7 @@ public final class ClockQuestions {
                 response -> {
                   response
                       .answer()
-                      .ifPresent(told -> clock.heard(replica, told.epochMillis(), now));
+                      .ifPresent(reply -> clock.heard(replica, reply.epochMillis(), now));
                   if (response.failure().isEmpty()) { // a replica that refuses will refuse again
                     answered.add(replica);
                   }

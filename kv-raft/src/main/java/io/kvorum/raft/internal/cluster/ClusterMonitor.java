@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.cluster;
 import io.kvorum.raft.internal.health.FurtherGroups;
 import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.hosting.Replicas;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.placement.Layout;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.placement.PlacementPlan;
@@ -44,7 +44,7 @@ public final class ClusterMonitor implements FurtherGroups {
   /** A silent minority keeps this node from being ready for so many polls. */
   private static final int PATIENT_POLLS = 3;
 
-  private final Host host;
+  private final NodeContext context;
   private final Replica first;
   private final Replicas replicas;
   private final Sharding sharding;
@@ -63,16 +63,16 @@ public final class ClusterMonitor implements FurtherGroups {
   private int calmPolls; // in a row, that have shown no repair
   private int polls;
 
-  ClusterMonitor(Host host, Replicas replicas, Sharding sharding) {
-    this.host = host;
+  ClusterMonitor(NodeContext context, Replicas replicas, Sharding sharding) {
+    this.context = context;
     this.first = replicas.first();
     this.replicas = replicas;
     this.sharding = sharding;
     this.isNew =
-        host.settings().replicas() > 0
+        context.settings().replicas() > 0
             && !first.hasTakenPart()
-            && host.settings().members().size() > 1;
-    heard.add(host.id());
+            && context.settings().members().size() > 1;
+    heard.add(context.id());
   }
 
   // ---- this node -------------------------------------------------------------------------------
@@ -105,9 +105,9 @@ public final class ClusterMonitor implements FurtherGroups {
 
   private void describeStarted(NodeStatusProto.Builder status) {
     status
-        .setCluster(host.settings().cluster())
-        .setId(host.id())
-        .setReplicas(host.settings().replicas())
+        .setCluster(context.settings().cluster())
+        .setId(context.id())
+        .setReplicas(context.settings().replicas())
         .setActivity(activity)
         .setIsNew(isNew)
         .putGroups(
@@ -141,7 +141,7 @@ public final class ClusterMonitor implements FurtherGroups {
             .setLeader(replica.leader().orElse(""));
     replica
         .state()
-        .serving()
+        .lifecycle()
         .failure()
         .ifPresent(why -> status.setFailure(String.valueOf(why.getMessage())));
     RaftGroup.Configuration members = replica.server().configuration();
@@ -166,18 +166,18 @@ public final class ClusterMonitor implements FurtherGroups {
         catalog.groups().entrySet().stream()
             .filter(
                 group ->
-                    !group.getValue().containsVoters(host.id())
-                        || group.getValue().getOutgoing().equals(host.id()))
+                    !group.getValue().containsVoters(context.id())
+                        || group.getValue().getOutgoing().equals(context.id()))
             .map(Map.Entry::getKey)
             .collect(Collectors.toSet());
     startFailures
         .keySet()
-        .removeIf(name -> !catalog.wants(name, host.id()) || replicas.find(name).isPresent());
+        .removeIf(name -> !catalog.wants(name, context.id()) || replicas.find(name).isPresent());
   }
 
   /** Whether a replica is on its way to this node or away from it; the others serve meanwhile. */
   public boolean isMoving(HostedReplica hosted) {
-    return moving.contains(hosted.name()) && !hosted.leader().equals(Optional.of(host.id()));
+    return moving.contains(hosted.name()) && !hosted.leader().equals(Optional.of(context.id()));
   }
 
   // ---- all nodes -------------------------------------------------------------------------------
@@ -201,14 +201,14 @@ public final class ClusterMonitor implements FurtherGroups {
 
   private CompletableFuture<ClusterView> poll(PlacementCatalog catalog, long millis) {
     SortedMap<String, String> members = members();
-    NodeStatusProto.Builder own = first.health().condition().status().toBuilder();
+    NodeStatusProto.Builder own = first.health().nodeStatus().status().toBuilder();
     if (own.getId().isEmpty()) {
       describeStarted(own);
     }
-    Map<String, Response<PeerAnswer.Condition>> answers = new ConcurrentSkipListMap<>();
+    Map<String, Response<PeerAnswer.NodeStatus>> answers = new ConcurrentSkipListMap<>();
     return CompletableFuture.allOf(
             members.keySet().stream()
-                .filter(node -> !node.equals(host.id()))
+                .filter(node -> !node.equals(context.id()))
                 .map(
                     node ->
                         ask(node, members.getOrDefault(node, node), millis)
@@ -218,18 +218,19 @@ public final class ClusterMonitor implements FurtherGroups {
   }
 
   /* The view learns the id of a node that has taken the address, and whether that node is new. */
-  private CompletableFuture<Response<PeerAnswer.Condition>> ask(
+  private CompletableFuture<Response<PeerAnswer.NodeStatus>> ask(
       String node, String address, long millis) {
-    Peers peers = first.seat().links();
+    Peers peers = first.handle().links();
     return peers
-        .call(node, new PeerRequest.AskCondition(), host.scheduler(), millis)
+        .call(node, new PeerRequest.AskNodeStatus(), context.scheduler(), millis)
         .thenCompose(
             response ->
                 response
                         .failure()
                         .filter(NeverSentException.OtherNode.class::isInstance)
                         .isPresent()
-                    ? peers.call(address, new PeerRequest.AskCondition(), host.scheduler(), millis)
+                    ? peers.call(
+                        address, new PeerRequest.AskNodeStatus(), context.scheduler(), millis)
                     : CompletableFuture.completedFuture(response));
   }
 
@@ -237,7 +238,8 @@ public final class ClusterMonitor implements FurtherGroups {
   private SortedMap<String, String> members() {
     SortedMap<String, String> members = new TreeMap<>(first.membership().all());
     if (!first.hasTakenPart()) {
-      host.settings()
+      context
+          .settings()
           .members()
           .forEach(member -> members.putIfAbsent(member.id(), member.address()));
     }
@@ -261,7 +263,7 @@ public final class ClusterMonitor implements FurtherGroups {
 
   /** The groups that count this node, and have no replica here. */
   List<ClusterView.Configuration> missing(ClusterView view) {
-    return view.groupsOf(host.id()).stream()
+    return view.groupsOf(context.id()).stream()
         .filter(group -> replicas.find(group.group()).isEmpty())
         .toList();
   }
@@ -290,7 +292,7 @@ public final class ClusterMonitor implements FurtherGroups {
       hasHeardAll = nodes.stream().allMatch(view::hasAnswered);
       boolean areEnough =
           isMajority(nodes, view)
-              || (host.settings().keepsLearners()
+              || (context.settings().keepsLearners()
                   && isMajority(view.group(Layout.FIRST).voters(), view));
       if (hasHeardAll || (areEnough && ++polls >= PATIENT_POLLS)) {
         hasHeardEnough = true;

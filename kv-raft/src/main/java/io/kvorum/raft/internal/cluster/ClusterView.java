@@ -74,16 +74,16 @@ public final class ClusterView {
       NodeStatusProto own,
       SortedMap<String, String> members,
       PlacementCatalog catalog,
-      Map<String, Response<PeerAnswer.Condition>> answers) {
+      Map<String, Response<PeerAnswer.NodeStatus>> answers) {
     this.own = own;
     this.members = members;
     this.catalog = catalog;
     statuses.put(own.getId(), own);
     boolean isAnyNew = own.getIsNew();
-    for (Map.Entry<String, Response<PeerAnswer.Condition>> answer : answers.entrySet()) {
+    for (Map.Entry<String, Response<PeerAnswer.NodeStatus>> answer : answers.entrySet()) {
       String node = answer.getKey();
       NodeStatusProto status =
-          answer.getValue().answer().map(PeerAnswer.Condition::status).orElse(null);
+          answer.getValue().answer().map(PeerAnswer.NodeStatus::status).orElse(null);
       if (answer.getValue().isInvalid()) {
         old.add(node);
       } else if (status != null && isValid(status)) {

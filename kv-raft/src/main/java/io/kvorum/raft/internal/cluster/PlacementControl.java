@@ -6,8 +6,8 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.api.WriteConflictException;
 import io.kvorum.raft.internal.node.GroupFolder;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.raft.internal.placement.PlacementPlan;
 import io.kvorum.raft.internal.protocol.NodeProto.PlacementProto;
@@ -31,13 +31,14 @@ public final class PlacementControl {
   private static final Duration SHORTEST_DELAY = Duration.ofSeconds(1);
   private static final Duration LONGEST_DELAY = Duration.ofDays(365);
 
-  private final Host host;
+  private final NodeContext context;
   private final Replica first;
   private final Sharding sharding;
   private final ClusterMonitor monitor;
 
-  public PlacementControl(Host host, Replica first, Sharding sharding, ClusterMonitor monitor) {
-    this.host = host;
+  public PlacementControl(
+      NodeContext context, Replica first, Sharding sharding, ClusterMonitor monitor) {
+    this.context = context;
     this.first = first;
     this.sharding = sharding;
     this.monitor = monitor;
@@ -46,7 +47,7 @@ public final class PlacementControl {
   /** Enters a group into the catalog, and waits until it has a leader. */
   public void createGroup(String name, Duration timeout) {
     GroupFolder.checkName(name);
-    Deadline deadline = host.scheduler().deadline(timeout);
+    Deadline deadline = context.scheduler().deadline(timeout);
     checkPlaced();
     Object unused = sharding.placement(deadline); // brings the routes up to date, too
     sharding.checkNotRetired(name);
@@ -90,7 +91,7 @@ public final class PlacementControl {
    * @param allowsUnknown whether a node that the cluster does not know is marked too, not refused
    */
   public void drain(List<String> nodes, boolean allowsUnknown, Duration timeout) {
-    Deadline deadline = host.scheduler().deadline(timeout);
+    Deadline deadline = context.scheduler().deadline(timeout);
     checkPlaced();
     nodes.forEach(allowsUnknown ? Member::checkId : this::checkNode);
     PlacementProto unused =
@@ -107,7 +108,7 @@ public final class PlacementControl {
   /* A copy that is on its way to the node could still make it a voter. */
   private void awaitDrained(String node, Deadline deadline) {
     while (true) {
-      first.state().serving().check();
+      first.state().lifecycle().check();
       ClusterView view = monitor.poll();
       List<String> left =
           view.groups().stream()
@@ -162,10 +163,10 @@ public final class PlacementControl {
 
   /** Has the catalog name this node as the only voter of a group that it restores. */
   public void placeAlone(String name) {
-    if (host.settings().replicas() > 0) {
+    if (context.settings().replicas() > 0) {
       PlacementProto.Group alone =
           PlacementProto.Group.newBuilder()
-              .putVoters(host.id(), host.settings().self().address())
+              .putVoters(context.id(), context.settings().self().address())
               .build();
       change(next -> next.putGroups(name, alone));
     }
@@ -173,18 +174,18 @@ public final class PlacementControl {
 
   /* A further group may still count a node that the first group does not. */
   private void checkNode(String node) {
-    if (!node.equals(host.id())
-        && !first.seat().members().known().containsKey(node)
+    if (!node.equals(context.id())
+        && !first.handle().members().known().containsKey(node)
         && !monitor.poll().nodes().containsKey(node)) {
       throw new InvalidArgumentException("the cluster has no node " + node);
     }
   }
 
   private void checkPlaced() {
-    first.state().serving().check();
-    if (host.settings().replicas() == 0) {
+    first.state().lifecycle().check();
+    if (context.settings().replicas() == 0) {
       throw new InvalidArgumentException(
-          "node " + host.id() + " places no replicas: start all nodes with replicas(count)");
+          "node " + context.id() + " places no replicas: start all nodes with replicas(count)");
     }
   }
 
@@ -192,7 +193,7 @@ public final class PlacementControl {
     checkPlaced();
     PlacementProto unused =
         change(
-            host.scheduler().deadline(host.settings().requestTimeout()),
+            context.scheduler().deadline(context.settings().requestTimeout()),
             catalog -> edit.apply(catalog.content().toBuilder()));
   }
 
@@ -213,7 +214,8 @@ public final class PlacementControl {
   }
 
   private void pause(Deadline deadline, String why) {
-    host.scheduler()
+    context
+        .scheduler()
         .pause(Math.min(POLL_NANOS, deadline.remainingNanos()), "while replicas were placed");
     if (deadline.hasPassed()) {
       throw new UnavailableException(why, null);

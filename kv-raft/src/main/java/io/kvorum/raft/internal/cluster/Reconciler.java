@@ -9,8 +9,8 @@ import io.kvorum.fsm.interpret.Lineage;
 import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.hosting.Replicas;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.placement.Layout;
 import io.kvorum.raft.internal.placement.LeaderMoves;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
@@ -63,7 +63,7 @@ public final class Reconciler {
   private static final long DISCOVERY_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final String FAILED = "failed";
 
-  private final Host host;
+  private final NodeContext context;
   private final Scheduler scheduler;
   private final Replica first;
   private final Replicas replicas;
@@ -81,16 +81,16 @@ public final class Reconciler {
   private long routesFollowedAt;
   private String lastError = "";
 
-  public Reconciler(Host host, Replicas replicas, Sharding sharding) {
-    this.host = host;
-    this.scheduler = host.scheduler();
+  public Reconciler(NodeContext context, Replicas replicas, Sharding sharding) {
+    this.context = context;
+    this.scheduler = context.scheduler();
     this.first = replicas.first();
     this.replicas = replicas;
     this.sharding = sharding;
-    this.monitor = new ClusterMonitor(host, replicas, sharding);
+    this.monitor = new ClusterMonitor(context, replicas, sharding);
     this.planner = new Planner(scheduler, first, sharding, monitor);
-    this.thread = scheduler.pool("kvorum-" + host.id() + "-reconciler", 1);
-    this.leaderMoves = new LeaderMoves(host.settings().electionMax(), scheduler);
+    this.thread = scheduler.pool("kvorum-" + context.id() + "-reconciler", 1);
+    this.leaderMoves = new LeaderMoves(context.settings().electionMax(), scheduler);
     this.routesFollowedAt = scheduler.nanos();
     Stream.of(Step.Kind.values()).forEach(kind -> counts.put(countedAs(kind), 0L));
     counts.put(FAILED, 0L);
@@ -129,7 +129,7 @@ public final class Reconciler {
   }
 
   private boolean isPlaced() {
-    return host.settings().replicas() > 0;
+    return context.settings().replicas() > 0;
   }
 
   // ---- rounds ----------------------------------------------------------------------------------
@@ -148,7 +148,7 @@ public final class Reconciler {
       attempt("following the routes", this::followRoutes);
       attempt("planning", this::reconcile);
     } finally {
-      long pause = isPlaced() ? host.settings().electionMin().toNanos() / 2 : SLOWEST_NANOS;
+      long pause = isPlaced() ? context.settings().electionMin().toNanos() / 2 : SLOWEST_NANOS;
       scheduler.later(
           Math.min(pause, monitor.waitsForView() ? SOON_NANOS : SLOWEST_NANOS), this::begin);
     }
@@ -162,7 +162,7 @@ public final class Reconciler {
     } catch (KvException | InvalidArgumentException | IllegalStateException e) {
       String why = what + " has failed: " + e.getMessage();
       if (!closed && !why.equals(lastError)) {
-        LOG.info("{}: {}", host.id(), why);
+        LOG.info("{}: {}", context.id(), why);
       }
       lastError = why;
       counts.merge(FAILED, 1L, Long::sum);
@@ -249,11 +249,12 @@ public final class Reconciler {
           } else if (!sharding.isRetired(name) && isOutdated) {
             LOG.warn(
                 "{}: group {} was recovered or restored; its old replica is set aside",
-                host.id(),
+                context.id(),
                 name);
             replicas.setAside(name);
           } else {
-            LOG.info("{}: its replica of group {} is not needed, and is deleted", host.id(), name);
+            LOG.info(
+                "{}: its replica of group {} is not needed, and is deleted", context.id(), name);
             replicas.delete(name);
           }
         });
@@ -270,7 +271,7 @@ public final class Reconciler {
         continue;
       }
       attempt(
-              "placing group " + name + " on " + host.id(),
+              "placing group " + name + " on " + context.id(),
               own == null ? () -> startPlaced(name, view) : () -> discardPlaced(own, view))
           .filter(why -> own == null)
           .ifPresent(why -> monitor.reportFailedStart(name, why));
@@ -280,14 +281,14 @@ public final class Reconciler {
   /* A replica that has failed stays until its group has replaced it. */
   private boolean isInStep(PlacementCatalog catalog, String name) {
     HostedReplica own = replicas.find(name).orElse(null);
-    if (!catalog.wants(name, host.id())) {
+    if (!catalog.wants(name, context.id())) {
       // During a pause the operator may change members by hand, so the catalog says too little.
       return own == null || catalog.content().getPaused();
     }
     // The group may have to take this node in, whose replica still counts itself as a member.
     return own != null
         && !own.isRemoved()
-        && !(catalog.content().getGroupsOrThrow(name).getIncoming().equals(host.id())
+        && !(catalog.content().getGroupsOrThrow(name).getIncoming().equals(context.id())
             && own.running().filter(Replica::hasTakenPart).isPresent()
             && own.behind().isPresent());
   }
@@ -297,7 +298,7 @@ public final class Reconciler {
     PlacementProto.Group placed = view.catalog().content().getGroupsOrThrow(name);
     if (placed.getFounding()) {
       SortedMap<String, String> voters = new TreeMap<>(placed.getVotersMap());
-      voters.put(host.id(), host.settings().self().address());
+      voters.put(context.id(), context.settings().self().address());
       HostedReplica unused =
           add(
               name,
@@ -307,7 +308,7 @@ public final class Reconciler {
     } else {
       // The catalog may still name a voter that was just removed.
       view.configuration(name)
-          .filter(group -> group.has(host.id()) || placed.getIncoming().equals(host.id()))
+          .filter(group -> group.has(context.id()) || placed.getIncoming().equals(context.id()))
           .ifPresent(group -> replicas.join(name, group.members()));
     }
   }
@@ -318,11 +319,12 @@ public final class Reconciler {
     List<ClusterView.Configuration> named = view.named(own.name());
     boolean isNamesake =
         named.size() > 1
-            && named.stream().anyMatch(each -> each.members().keySet().equals(Set.of(host.id())));
+            && named.stream()
+                .anyMatch(each -> each.members().keySet().equals(Set.of(context.id())));
     // A replica that has caught up is a member, whatever replicas of an older history report.
     if (own.behind().isEmpty() || isNamesake) {
       return;
-    } else if (PlacementPlan.mayDiscard(group, host.id(), host.settings().replicas())) {
+    } else if (PlacementPlan.mayDiscard(group, context.id(), context.settings().replicas())) {
       discard(own, sharding.forks().isOutdated(own.name(), own.lineage()));
     } else if (own.started().filter(replica -> !replica.hasTakenPart()).isPresent()
         && worksWithoutSelf(group)) {
@@ -331,7 +333,7 @@ public final class Reconciler {
   }
 
   private boolean worksWithoutSelf(Layout.Group group) {
-    return group.hasQuorum() && !group.voters().contains(host.id());
+    return group.hasQuorum() && !group.voters().contains(context.id());
   }
 
   /*
@@ -343,11 +345,11 @@ public final class Reconciler {
     if (!replicas.unload(copy)) {
       return;
     }
-    scheduler.pause(2 * host.settings().electionMax().toNanos(), "while a copy was cancelled");
+    scheduler.pause(2 * context.settings().electionMax().toNanos(), "while a copy was cancelled");
     ClusterView view = monitor.poll();
     if (worksWithoutSelf(view.group(name))) {
       if (replicas.deleteUnloaded(name)) {
-        LOG.info("{}: its copy of group {} was cancelled, and is deleted", host.id(), name);
+        LOG.info("{}: its copy of group {} was cancelled, and is deleted", context.id(), name);
       }
     } else {
       HostedReplica unused = replicas.join(name, view.voters(name));
@@ -421,7 +423,7 @@ public final class Reconciler {
           // A replica that was added while the group could not be reached does not ask to join.
           if (replicas.running(name).filter(Replica::waitsToBeAdded).isPresent()) {
             List<ClusterView.Configuration> found = monitor.pollPatiently().join().named(name);
-            if (!found.isEmpty() && !found.get(0).has(host.id())) {
+            if (!found.isEmpty() && !found.get(0).has(context.id())) {
               replicas.unload(name);
               return replicas.join(name, found.get(0).members());
             }
@@ -447,7 +449,9 @@ public final class Reconciler {
           if (isMember && sharding.isRouted(name)) {
             throw new InvalidArgumentException(
                 "group " + name + " has routes: it holds a part of the sharded store");
-          } else if (isMember && isPlaced() && sharding.knownPlacement().wants(name, host.id())) {
+          } else if (isMember
+              && isPlaced()
+              && sharding.knownPlacement().wants(name, context.id())) {
             throw new InvalidArgumentException(
                 "the cluster has placed group " + name + " on this node: drain the node instead");
           } else if (deleteData) {
@@ -513,7 +517,7 @@ public final class Reconciler {
 
   /* The catalog has the steps that add to a further group, or cancel its copy. */
   private void take(Step step, Layout.Group group, ClusterView view) {
-    LOG.info("{}: {}", host.id(), step);
+    LOG.info("{}: {}", context.id(), step);
     Deadline deadline = scheduler.deadline(STEP);
     String node = step.node();
     if (group.isFirst()) {
@@ -568,8 +572,8 @@ public final class Reconciler {
   /* Completes when one of these members, the leader, has carried the request out. */
   private CompletableFuture<Void> ask(
       String group, Collection<String> members, PeerRequest.Expects<PeerAnswer.Done> request) {
-    UUID id = group.equals(Layout.FIRST) ? null : host.settings().groupId(group);
-    Peers links = first.seat().links().inGroup(id, first.membership()::all);
+    UUID id = group.equals(Layout.FIRST) ? null : context.settings().groupId(group);
+    Peers links = first.handle().links().inGroup(id, first.membership()::all);
     Map<String, String> refusals = new ConcurrentSkipListMap<>();
     CompletableFuture<Void> end = new CompletableFuture<>();
     CompletableFuture<?>[] asked =

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(FileUpkeep.class);
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long CLOSE_SECONDS = 30;
   private static final long SLICE_BYTES = 128L << 20;
 
@@ -102,7 +102,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
       new Job("the remains of a repair stay", repair::clear).begin();
     }
     scrubber.add(this);
-    scheduler.every(LOOK_NANOS, this::look);
+    scheduler.every(POLL_NANOS, this::poll);
   }
 
   /** The damage that was found and is not repaired yet. */
@@ -126,7 +126,7 @@ public final class FileUpkeep implements Scrubber.Owner, AutoCloseable {
     return file.toFile().length();
   }
 
-  private synchronized void look() {
+  private synchronized void poll() {
     long now = scheduler.nanos();
     if (Math.abs(files.writtenBytes() - busyBytes) > QUIET_BYTES) {
       busyBytes = files.writtenBytes();

@@ -46,8 +46,8 @@ public final class Fitness {
     /** The replicas that vote. */
     Voters voters();
 
-    /** The conditions of the other voters that answer in time, by name. Never fails. */
-    CompletableFuture<Map<String, PeerAnswer.Condition>> conditions();
+    /** The statuses of the other voters that answer in time, by name. Never fails. */
+    CompletableFuture<Map<String, PeerAnswer.NodeStatus>> nodeStatuses();
 
     /** Moves leadership from this replica to the best of these. */
     CompletableFuture<Void> handOverTo(Set<String> successors);
@@ -141,11 +141,11 @@ public final class Fitness {
   }
 
   void tick(long nowMillis) {
-    reserve.look();
+    reserve.poll();
     if (sample(nowMillis)) {
       CompletableFuture<Void> unused =
           group
-              .conditions()
+              .nodeStatuses()
               .thenApply(this::successors)
               .thenCompose(
                   successors ->
@@ -189,15 +189,15 @@ public final class Fitness {
   }
 
   /* Empty if leadership is to stay where it is. */
-  private synchronized Set<String> successors(Map<String, PeerAnswer.Condition> others) {
-    Map<String, PeerAnswer.Condition> fit = new TreeMap<>(others);
+  private synchronized Set<String> successors(Map<String, PeerAnswer.NodeStatus> others) {
+    Map<String, PeerAnswer.NodeStatus> fit = new TreeMap<>(others);
     fit.values().removeIf(other -> other.unfit().isPresent());
-    Map<String, PeerAnswer.Condition> quick = new TreeMap<>(fit);
+    Map<String, PeerAnswer.NodeStatus> quick = new TreeMap<>(fit);
     quick.values().removeIf(other -> !isFarQuicker(other));
     Voters voters = group.voters();
     othersAreFit = voters.isMajority(fit.keySet());
     outpaced = isSlow() && voters.isMajority(quick.keySet());
-    Map<String, PeerAnswer.Condition> better = outpaced || hangs() ? quick : fit;
+    Map<String, PeerAnswer.NodeStatus> better = outpaced || hangs() ? quick : fit;
     if (!leads() || unfit().isEmpty() || !voters.isMajority(better.keySet())) {
       return Set.of();
     }
@@ -206,7 +206,7 @@ public final class Fitness {
   }
 
   /* An older version reports no wait. It never hands back either, so it counts as quick. */
-  private boolean isFarQuicker(PeerAnswer.Condition other) {
+  private boolean isFarQuicker(PeerAnswer.NodeStatus other) {
     return other.status().getDiskWaitMillis() <= waitMillis() / MARGIN;
   }
 

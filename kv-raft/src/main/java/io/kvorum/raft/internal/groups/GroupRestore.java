@@ -13,7 +13,7 @@ import io.kvorum.raft.internal.cluster.Reconciler;
 import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.hosting.Replicas;
 import io.kvorum.raft.internal.node.GroupFolder;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.RestoredDirectory;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.runtime.Deadline;
@@ -27,7 +27,7 @@ import java.nio.file.Path;
 /** Brings one group with routes back from a backup, while the others go on. Thread-safe. */
 public final class GroupRestore {
 
-  private final Host host;
+  private final NodeContext context;
   private final Replica first;
   private final Replicas replicas;
   private final Sharding sharding;
@@ -36,7 +36,7 @@ public final class GroupRestore {
 
   GroupRestore(Replicas replicas, Sharding sharding, PlacementControl control) {
     this.first = replicas.first();
-    this.host = first.host();
+    this.context = first.context();
     this.replicas = replicas;
     this.sharding = sharding;
     this.control = control;
@@ -46,7 +46,7 @@ public final class GroupRestore {
   public Commit run(String name, Path source) {
     GroupFolder.checkName(name);
     ArgumentChecks.notNull(source, "source");
-    first.state().serving().check();
+    first.state().lifecycle().check();
     if (!sharding.isRouted(name)) {
       throw new InvalidArgumentException(
           "group " + name + " has no routes; restore its backup as a new cluster");
@@ -54,7 +54,8 @@ public final class GroupRestore {
     first
         .writes()
         .awaitLevel(
-            Request.PLACEMENT_LEVEL, host.scheduler().deadline(host.settings().requestTimeout()));
+            Request.PLACEMENT_LEVEL,
+            context.scheduler().deadline(context.settings().requestTimeout()));
     synchronized (restoring) {
       try {
         return restoreLost(name, Restore.ofGroup(source, name, Lineage.of(first.state().store())));
@@ -65,22 +66,22 @@ public final class GroupRestore {
   }
 
   private Commit restoreLost(String name, Path source) throws IOException {
-    GroupFolder scratch = GroupFolder.scratch(host.directory());
+    GroupFolder scratch = GroupFolder.scratch(context.directory());
     checkLost(name);
-    Deadline lookAgain = host.scheduler().deadline(host.settings().requestTimeout());
+    Deadline nextPoll = context.scheduler().deadline(context.settings().requestTimeout());
     try {
       Commit last =
           RestoredDirectory.fillInCluster(
               replicas.alone(new GroupFolder(name, scratch.path())),
-              host.blobs().store(),
+              context.blobs().store(),
               source,
               sharding.forks().forkedAt(name),
               store -> checkRestored(name, store));
-      if (lookAgain.hasPassed()) { // its members may have come back meanwhile
+      if (nextPoll.hasPassed()) { // its members may have come back meanwhile
         checkLost(name);
       }
       control.placeAlone(name);
-      first.state().serving().check();
+      first.state().lifecycle().check();
       HostedReplica unused = replicas.replace(name, scratch);
       return last;
     } finally {
@@ -92,7 +93,7 @@ public final class GroupRestore {
     sharding.forks().checkRanges(name, restored);
     replicas.runExclusively( // or the replica could close meanwhile
         () -> {
-          first.state().serving().check();
+          first.state().lifecycle().check();
           replicas
               .find(name)
               .filter(old -> !Reconciler.wasNeverRouted(old))

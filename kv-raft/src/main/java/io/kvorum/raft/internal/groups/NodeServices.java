@@ -22,8 +22,8 @@ import io.kvorum.raft.internal.hosting.HostedReplica;
 import io.kvorum.raft.internal.hosting.NodeExtension;
 import io.kvorum.raft.internal.hosting.Replicas;
 import io.kvorum.raft.internal.node.GroupFolder;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeServices implements NodeExtension {
 
-  private final Host host;
+  private final NodeContext context;
   private final Replica first;
   private final Replicas replicas;
   private final Sharding sharding;
@@ -73,23 +73,23 @@ public final class NodeServices implements NodeExtension {
    * @param describe turns a view of the cluster into the lines of {@code kv status}
    */
   public NodeServices(
-      Host host, Replicas replicas, Function<ClusterView, Map<String, String>> describe) {
-    this.host = host;
+      NodeContext context, Replicas replicas, Function<ClusterView, Map<String, String>> describe) {
+    this.context = context;
     this.first = replicas.first();
     this.replicas = replicas;
     this.sharding =
         new Sharding(
             first,
-            host.directory().root(),
+            context.directory().root(),
             this::openSmall,
             name -> answering(name).map(own -> own.replica().router().group()),
             this::elsewhere,
-            name -> host.settings().groupId(name).getMostSignificantBits(),
-            host.scheduler(),
-            host.threads(),
-            host.settings().requestTimeout());
-    this.reconciler = new Reconciler(host, replicas, sharding);
-    this.control = new PlacementControl(host, first, sharding, reconciler.monitor());
+            name -> context.settings().groupId(name).getMostSignificantBits(),
+            context.scheduler(),
+            context.threads(),
+            context.settings().requestTimeout());
+    this.reconciler = new Reconciler(context, replicas, sharding);
+    this.control = new PlacementControl(context, first, sharding, reconciler.monitor());
     sharding.register();
     this.firstAdmin = new ReplicaAdmin(first, sharding.nodeKv(), sharding::isSpread);
     this.restore = new GroupRestore(replicas, sharding, control);
@@ -97,8 +97,8 @@ public final class NodeServices implements NodeExtension {
         first.dispatcher(),
         this,
         () -> describe.apply(poll()),
-        host.threads().background(),
-        host.scheduler());
+        context.threads().background(),
+        context.scheduler());
   }
 
   public Replicas replicas() {
@@ -125,15 +125,15 @@ public final class NodeServices implements NodeExtension {
 
   /** Asks all nodes how they and their groups do. */
   public ClusterView poll() {
-    first.state().serving().check();
+    first.state().lifecycle().check();
     return reconciler.monitor().poll();
   }
 
   /** See {@link io.kvorum.raft.KvCluster#raiseFeatureLevel}. */
   public void raiseFeatureLevel(int level, Duration timeout) {
     GroupLevel.checkKnown(level);
-    Deadline deadline = host.scheduler().deadline(timeout);
-    first.state().serving().check();
+    Deadline deadline = context.scheduler().deadline(timeout);
+    first.state().lifecycle().check();
     first.level().raise(level, deadline);
   }
 
@@ -142,7 +142,7 @@ public final class NodeServices implements NodeExtension {
     GroupFolder.checkName(name);
     ArgumentChecks.notNull(members, "members");
     Map<String, Member> given = Member.group(members);
-    Member self = host.settings().self();
+    Member self = context.settings().self();
     if (!self.equals(given.get(self.id()))) {
       throw new InvalidArgumentException(
           "the members of group "
@@ -209,18 +209,18 @@ public final class NodeServices implements NodeExtension {
   /** See {@link io.kvorum.raft.KvGroups#backup}. */
   public Instant backup(Path folder) {
     ArgumentChecks.notNull(folder, "folder");
-    first.state().serving().check();
-    return GroupsArchiver.once(host.id(), kept(), folder, host.scheduler());
+    first.state().lifecycle().check();
+    return GroupsArchiver.once(context.id(), kept(), folder, context.scheduler());
   }
 
   /** See {@link io.kvorum.raft.KvGroups#keepBackups}. */
   public GroupsBackup keepBackups(Path folder, Duration every) {
     ArgumentChecks.notNull(folder, "folder");
     Backups.checkInterval(every);
-    first.state().serving().check();
+    first.state().lifecycle().check();
     GroupsBackup kept =
         GroupsArchiver.keep(
-            host.id(), kept(), folder, every, keptBackups::remove, host.scheduler());
+            context.id(), kept(), folder, every, keptBackups::remove, context.scheduler());
     keptBackups.add(kept);
     return kept;
   }
@@ -229,16 +229,16 @@ public final class NodeServices implements NodeExtension {
   public ClusterBackup keepClusterBackups(
       Path folder, Duration every, BackupKeeper.@Nullable Retention retention) {
     ArgumentChecks.notNull(folder, "folder");
-    first.state().serving().check();
+    first.state().lifecycle().check();
     BackupKeeper keeper =
         new BackupKeeper(
-            host.id(),
+            context.id(),
             firstAdmin.backups(),
             this::kept,
             folder,
             every,
             retention,
-            host.scheduler());
+            context.scheduler());
     keepers.removeIf(BackupKeeper::isClosed);
     keepers.add(keeper);
     keeper.start();
@@ -269,13 +269,14 @@ public final class NodeServices implements NodeExtension {
         name -> answering(name).map(own -> ReplicaAdmin.of(own).backups()),
         replicas.further().keySet(),
         sharding,
-        host.settings().requestTimeout());
+        context.settings().requestTimeout());
   }
 
   private MvccStore openSmall(Path folder) {
-    SyncMode mode = host.settings().storeOptions().fsmSyncMode();
+    SyncMode mode = context.settings().storeOptions().fsmSyncMode();
     StoreOptions options = StoreOptions.defaults();
-    return host.stores()
+    return context
+        .stores()
         .lean()
         .open(folder, mode == null ? options : options.withFsmSyncMode(mode));
   }
@@ -289,27 +290,27 @@ public final class NodeServices implements NodeExtension {
   }
 
   private RemoteGroup elsewhere(String name) {
-    NodeSettings settings = host.settings();
-    ClientContext context =
+    NodeSettings settings = context.settings();
+    ClientContext client =
         new ClientContext(
-            host.id(),
-            host.scheduler(),
-            host.threads(),
-            host.blobs(),
+            context.id(),
+            context.scheduler(),
+            context.threads(),
+            context.blobs(),
             first.watches(),
-            first.seat().links(),
+            first.handle().links(),
             first.membership()::all,
             null,
             first.state().clock()::millis,
             false);
     UUID id = settings.groupId(name);
     return new RemoteGroup(
-        context,
+        client,
         id,
         id,
         settings
             .ofGroup(name, settings.dataDir(), List.of(), List.of())
-            .writeLimits(host.writes()));
+            .writeLimits(context.writes()));
   }
 
   /* It may live on other nodes. */

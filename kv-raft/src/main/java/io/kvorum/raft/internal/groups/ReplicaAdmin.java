@@ -6,7 +6,7 @@ import io.kvorum.raft.internal.backup.BackupSource;
 import io.kvorum.raft.internal.backup.Backups;
 import io.kvorum.raft.internal.client.Relocation;
 import io.kvorum.raft.internal.hosting.HostedReplica;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.replica.ReplicaState;
 import io.kvorum.raft.internal.service.OperatorCalls;
@@ -26,7 +26,7 @@ public final class ReplicaAdmin implements Replica.Attachment {
    * @param isSpread whether that store has keys in other groups
    */
   public ReplicaAdmin(Replica replica, ReplicatedKv kv, BooleanSupplier isSpread) {
-    Host host = replica.host();
+    NodeContext context = replica.context();
     ReplicaState state = replica.state();
     BackupSource source =
         new BackupSource(
@@ -35,21 +35,21 @@ public final class ReplicaAdmin implements Replica.Attachment {
             state.store(),
             state.applied()::last,
             () -> replica.health().ready().isYes(),
-            state.serving()::isClosing,
+            state.lifecycle()::isClosing,
             replica.blobs(),
-            host.blobs().readers(),
+            context.blobs().readers(),
             isSpread,
-            host.scheduler());
+            context.scheduler());
     this.kv = kv;
-    this.backups = new Backups(host.id(), source, host.scheduler());
+    this.backups = new Backups(context.id(), source, context.scheduler());
     this.calls =
         new OperatorCalls(
             kv,
             source,
-            new Relocation(replica.largeReads(), replica.writes(), host.threads().background()),
+            new Relocation(replica.largeReads(), replica.writes(), context.threads().background()),
             replica::report,
-            host.threads().background(),
-            host.scheduler());
+            context.threads().background(),
+            context.scheduler());
     calls.register(replica.dispatcher(), replica.readCalls());
   }
 

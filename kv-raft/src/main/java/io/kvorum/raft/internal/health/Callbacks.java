@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class Callbacks implements AutoCloseable {
 
   /** A full disk and a lost leader raise no event, so they are polled. */
-  private static final long LOOK_MILLIS = 1_000;
+  private static final long POLL_MILLIS = 1_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
 
@@ -39,10 +39,10 @@ public final class Callbacks implements AutoCloseable {
   private boolean closed;
 
   // Confined to the listener's thread: the state that was last reported.
-  private Optional<String> toldLeader = Optional.empty();
-  private boolean toldLow;
-  private final Map<String, Throwable> toldGroups = new HashMap<>();
-  private Map<String, String> toldLeaders = Map.of();
+  private Optional<String> reportedLeader = Optional.empty();
+  private boolean reportedLow;
+  private final Map<String, Throwable> reportedGroups = new HashMap<>();
+  private Map<String, String> reportedLeaders = Map.of();
 
   /**
    * @param node its name in the log
@@ -102,7 +102,7 @@ public final class Callbacks implements AutoCloseable {
         return;
       }
       tellLeader(leader.get());
-      reserve.look();
+      reserve.poll();
       tellDisk(reserve.isLow());
       tellGroupLeaders(groupLeaders.get());
       tellGroups(groups.get());
@@ -115,37 +115,37 @@ public final class Callbacks implements AutoCloseable {
   }
 
   private void tellLeader(Optional<String> now) {
-    if (!now.equals(toldLeader)) {
-      toldLeader = now;
+    if (!now.equals(reportedLeader)) {
+      reportedLeader = now;
       tell(() -> listener.leaderChanged(now));
     }
   }
 
   private void tellGroupLeaders(Map<String, String> now) {
-    Set<String> names = new TreeSet<>(toldLeaders.keySet());
+    Set<String> names = new TreeSet<>(reportedLeaders.keySet());
     names.addAll(now.keySet());
     for (String name : names) {
       Optional<String> leads = Optional.ofNullable(now.get(name));
-      if (!leads.equals(Optional.ofNullable(toldLeaders.get(name))) && !isClosed()) {
+      if (!leads.equals(Optional.ofNullable(reportedLeaders.get(name))) && !isClosed()) {
         tell(() -> listener.groupLeaderChanged(name, leads));
       }
     }
-    toldLeaders = now;
+    reportedLeaders = now;
   }
 
   private void tellDisk(boolean isLow) {
-    if (isLow != toldLow) {
-      toldLow = isLow;
+    if (isLow != reportedLow) {
+      reportedLow = isLow;
       tell(() -> listener.diskLow(isLow, reserve.freeBytes(), reserve.reserveBytes()));
     }
   }
 
   /* A group that was started again may fail again. */
   private void tellGroups(Map<String, Throwable> failed) {
-    toldGroups.values().retainAll(failed.values());
+    reportedGroups.values().retainAll(failed.values());
     failed.forEach(
         (name, reason) -> {
-          if (toldGroups.put(name, reason) != reason) {
+          if (reportedGroups.put(name, reason) != reason) {
             tell(() -> listener.groupFailed(name, reason));
           }
         });
@@ -160,7 +160,7 @@ public final class Callbacks implements AutoCloseable {
   }
 
   private synchronized void awaitNext() {
-    long end = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS);
+    long end = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS);
     while (!woken && !closed) {
       long millis = TimeUnit.NANOSECONDS.toMillis(end - scheduler.nanos());
       if (millis <= 0) {

@@ -31,12 +31,12 @@ public final class CaughtUp {
   /** A replica that is further behind than this has not caught up. */
   public static final Duration MOST_DELAY = Duration.ofSeconds(5);
 
-  private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long UNKNOWN = -1;
 
   /** The bytes of the large values of the group, on this node. */
-  public interface Parts {
+  public interface Blobs {
 
     /**
      * Why the blobs up to an applied log index are not all here; empty if they are, or are lost.
@@ -51,7 +51,7 @@ public final class CaughtUp {
   private final AppliedWaiters applied;
   private final ReadTimestamps readTimestamps;
   private final BooleanSupplier isAdmitted;
-  private final Parts parts;
+  private final Blobs blobs;
   private final Supplier<Absence> absence;
   private final ReplicationLag delay;
   private final Ticker ticker;
@@ -67,14 +67,14 @@ public final class CaughtUp {
       AppliedWaiters applied,
       ReadTimestamps readTimestamps,
       BooleanSupplier isAdmitted,
-      Parts parts,
+      Blobs blobs,
       Supplier<Absence> absence,
       Ticker ticker) {
     this.server = server;
     this.applied = applied;
     this.readTimestamps = readTimestamps;
     this.isAdmitted = isAdmitted;
-    this.parts = parts;
+    this.blobs = blobs;
     this.absence = absence;
     this.ticker = ticker;
     this.delay =
@@ -84,7 +84,7 @@ public final class CaughtUp {
   /** Keeps the answer up to date, until the timer is closed. */
   public void start(Scheduler scheduler) {
     scheduler.later(
-        goal.get() == UNKNOWN ? SOON_NANOS : LOOK_NANOS,
+        goal.get() == UNKNOWN ? SOON_NANOS : POLL_NANOS,
         () -> {
           try {
             Optional<String> unused = behind();
@@ -98,7 +98,7 @@ public final class CaughtUp {
   public Optional<String> behind() {
     boolean isLed = server.leader().isPresent();
     if (isLed) { // without a leader, how far the group is stays unknown
-      delay.look();
+      delay.poll();
     }
     boolean isLate = delay.nanos() > MOST_DELAY.toNanos();
     if (isLate) {
@@ -126,7 +126,7 @@ public final class CaughtUp {
 
   /** A remark on the blobs that cannot be fetched; empty if there are none. */
   String losses() {
-    int lost = parts.lost();
+    int lost = blobs.lost();
     return lost == 0 ? "" : "; " + lost + " parts of large values are lost";
   }
 
@@ -152,6 +152,6 @@ public final class CaughtUp {
     long index = goal.get();
     return index == UNKNOWN
         ? Optional.of("it waits for the leader's newest entries")
-        : parts.lacking(index);
+        : blobs.lacking(index);
   }
 }

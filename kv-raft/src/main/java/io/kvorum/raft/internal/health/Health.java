@@ -5,7 +5,7 @@ import io.kvorum.raft.internal.disk.Fitness;
 import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.raft.RaftGroup;
-import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.observe.HealthAnswer;
 import java.util.Optional;
@@ -18,7 +18,7 @@ public final class Health {
   private final CaughtUp caughtUp;
   private final DiskReserve reserve;
   private final Fitness fitness;
-  private final Serving serving;
+  private final Lifecycle lifecycle;
   private final Supplier<Optional<FurtherGroups>> further;
   private final Supplier<Optional<String>> unready;
 
@@ -31,7 +31,7 @@ public final class Health {
       CaughtUp caughtUp,
       DiskReserve reserve,
       Fitness fitness,
-      Serving serving,
+      Lifecycle lifecycle,
       Supplier<Optional<FurtherGroups>> further,
       Supplier<Optional<String>> unready) {
     this.unready = unready;
@@ -40,24 +40,24 @@ public final class Health {
     this.caughtUp = caughtUp;
     this.reserve = reserve;
     this.fitness = fitness;
-    this.serving = serving;
+    this.lifecycle = lifecycle;
   }
 
   /** Whether this replica may go on as it is; if not, only another start can help. */
   public HealthAnswer live() {
-    return serving
+    return lifecycle
         .failure()
         .map(why -> HealthAnswer.no("the replica has stopped for good: " + why.getMessage()))
         .orElseGet(
             () ->
-                serving.isClosing()
+                lifecycle.isClosing()
                     ? HealthAnswer.no("the replica is closed")
                     : HealthAnswer.yes("the replica runs"));
   }
 
   /** Whether calls should be sent to this replica now. */
   public HealthAnswer ready() {
-    reserve.look();
+    reserve.poll();
     return ended()
         .or(unready)
         .or(fitness::unready)
@@ -68,13 +68,13 @@ public final class Health {
   }
 
   /** The status that this replica reports to the others. Never blocks. */
-  public PeerAnswer.Condition condition() {
+  public PeerAnswer.NodeStatus nodeStatus() {
     NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
     further.get().ifPresent(groups -> groups.describe(status));
     groupsBehind().ifPresent(status::setGroupsBehind);
     ended().or(caughtUp::behind).ifPresent(status::setBehind);
     fitness.unfit().ifPresent(status::setUnfit);
-    return new PeerAnswer.Condition(status.setDiskWaitMillis(fitness.waitMillis()).build());
+    return new PeerAnswer.NodeStatus(status.setDiskWaitMillis(fitness.waitMillis()).build());
   }
 
   /** Whether the disk keeps this replica from leading. */

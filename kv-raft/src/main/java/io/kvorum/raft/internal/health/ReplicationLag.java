@@ -38,7 +38,7 @@ final class ReplicationLag {
   }
 
   /** Polls the indexes. More frequent polls give more exact answers. */
-  synchronized void look() {
+  synchronized void poll() {
     long now = nanoTime.getAsLong();
     long newest = committed.getAsLong();
     long here = applied.getAsLong();

@@ -86,7 +86,7 @@ public final class HostedReplica {
   public Optional<Throwable> failure() {
     return started == null
         ? Optional.ofNullable(startFailure)
-        : started.state().serving().failure();
+        : started.state().lifecycle().failure();
   }
 
   /** Whether the members of the group have removed this replica. */
@@ -101,7 +101,7 @@ public final class HostedReplica {
 
   /** Whether this replica was elected and is ready to take writes. */
   public boolean isLeader() {
-    return !replica().state().serving().isClosing() && replica().server().isReadyLeader();
+    return !replica().state().lifecycle().isClosing() && replica().server().isReadyLeader();
   }
 
   /** Why this replica has not caught up; empty if it has. */
@@ -122,7 +122,7 @@ public final class HostedReplica {
 
   /** Ends the replica, and leaves its files. The calling thread must never be interrupted. */
   void close() {
-    if (started != null && started.state().serving().close()) {
+    if (started != null && started.state().lifecycle().close()) {
       closeNow();
     }
   }

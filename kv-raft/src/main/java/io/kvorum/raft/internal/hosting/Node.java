@@ -5,7 +5,7 @@ import io.kvorum.raft.internal.client.KvClient;
 import io.kvorum.raft.internal.health.Callbacks;
 import io.kvorum.raft.internal.health.FurtherGroups;
 import io.kvorum.raft.internal.node.Bootstrap;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.RaftPort;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
@@ -15,7 +15,7 @@ import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.replica.Replica;
 import io.kvorum.raft.internal.replica.ReplicaOwner;
-import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -37,7 +37,7 @@ public final class Node<E extends NodeExtension> {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final long CALLBACK_SECONDS = 10;
 
-  private final Host host;
+  private final NodeContext context;
   private final Opened opened;
   private final Replicas replicas;
   private final E extension;
@@ -46,58 +46,59 @@ public final class Node<E extends NodeExtension> {
   private final Optional<Callbacks> callbacks;
 
   /** Opens the port and the first group. {@code opened} gets all that is opened. */
-  Node(Host host, Opened opened, BiFunction<Host, Replicas, E> extend) throws IOException {
-    this.host = host;
+  Node(NodeContext context, Opened opened, BiFunction<NodeContext, Replicas, E> extend)
+      throws IOException {
+    this.context = context;
     this.opened = opened;
     Replica replica =
         Replica.open(
-            host,
+            context,
             (itself, state, parts) -> RaftPort.open(itself, state, parts).first(),
             new FirstOwner(),
-            new GroupLevel.Limit.Hold(host.settings().allowedLevel()),
+            new GroupLevel.Limit.Hold(context.settings().allowedLevel()),
             opened);
     AutoCloseable unused = opened.add(this::finishCallbacks);
     this.replicas =
-        new Replicas(host, replica, FurtherOwner::new, further -> extension().attach(further));
-    this.extension = extend.apply(host, replicas);
-    this.first = HostedReplica.of(host.settings().cluster(), replica, extension.attach(replica));
+        new Replicas(context, replica, FurtherOwner::new, further -> extension().attach(further));
+    this.extension = extend.apply(context, replicas);
+    this.first = HostedReplica.of(context.settings().cluster(), replica, extension.attach(replica));
     this.seeds =
-        host.settings().bootstrap() == Bootstrap.SEEDS
+        context.settings().bootstrap() == Bootstrap.SEEDS
             ? Optional.of(opened.add(new SeedMeeting(replica)))
             : Optional.empty();
     this.callbacks =
-        Optional.ofNullable(host.settings().listener())
+        Optional.ofNullable(context.settings().listener())
             .map(
                 listener ->
                     opened.add(
                         new Callbacks(
-                            host.id(),
+                            context.id(),
                             listener,
                             replica.server()::leader,
-                            host.reserve(),
-                            replica.state().serving()::failure,
+                            context.reserve(),
+                            replica.state().lifecycle()::failure,
                             this::failures,
                             this::leaders,
-                            host.scheduler())));
+                            context.scheduler())));
   }
 
   /** Starts the replicas in the directory, and the background work; once. */
   void start() {
     LOG.info(
         "{}: started at {}, with its data in {}",
-        host.id(),
-        host.settings().self().address(),
-        host.directory().root());
+        context.id(),
+        context.settings().self().address(),
+        context.directory().root());
     replicas.first().start();
     callbacks.ifPresent(Callbacks::start);
     replicas.restart();
     extension.start();
-    host.keeper().start();
+    context.keeper().start();
     seeds.ifPresent(SeedMeeting::start);
   }
 
-  public Host host() {
-    return host;
+  public NodeContext context() {
+    return context;
   }
 
   public Replicas replicas() {
@@ -119,13 +120,13 @@ public final class Node<E extends NodeExtension> {
   }
 
   /** Whether the node takes calls: it does as long as its first group does. */
-  Serving serving() {
-    return replicas.first().state().serving();
+  Lifecycle lifecycle() {
+    return replicas.first().state().lifecycle();
   }
 
   /** Whether the calling thread runs code of a user, for which {@link #close} would wait. */
   boolean isOwn() {
-    return host.threads().isOwn()
+    return context.threads().isOwn()
         || replicas.first().isOwn()
         || callbacks.filter(Callbacks::isOwn).isPresent();
   }
@@ -137,7 +138,7 @@ public final class Node<E extends NodeExtension> {
 
   /** Closes everything; once, in a thread that is never interrupted. */
   void close() {
-    boolean unused = serving().close();
+    boolean unused = lifecycle().close();
     callbacks.ifPresent(Callbacks::close); // the owner knows what happens now
     seeds.ifPresent(SeedMeeting::close);
     extension.close(); // first: the last moment of a backup needs all groups
@@ -149,23 +150,23 @@ public final class Node<E extends NodeExtension> {
   void abandon(Throwable failure) {
     Opened threads = new Opened();
     AutoCloseable unused = threads.add(this::finishCallbacks);
-    unused = threads.add(host.answerers()::shutdownNow);
-    unused = threads.add(host.keeper());
+    unused = threads.add(context.answerers()::shutdownNow);
+    unused = threads.add(context.keeper());
     threads.undo(failure);
   }
 
   /* What they read is still open; bounded, and the stores wait for a read that takes longer. */
   private void finishCallbacks() throws InterruptedException {
-    if (!host.threads().end(CALLBACK_SECONDS)) {
+    if (!context.threads().end(CALLBACK_SECONDS)) {
       LOG.warn(
           "{}: callbacks of asynchronous calls still ran {} s after closing",
-          host.id(),
+          context.id(),
           CALLBACK_SECONDS);
     }
   }
 
   private Map<String, Throwable> failures() {
-    boolean isPlaced = host.settings().replicas() > 0; // then a removal is no failure
+    boolean isPlaced = context.settings().replicas() > 0; // then a removal is no failure
     Map<String, Throwable> failures = new HashMap<>();
     for (HostedReplica hosted : replicas.further().values()) {
       hosted

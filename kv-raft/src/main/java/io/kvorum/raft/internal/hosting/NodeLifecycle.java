@@ -9,9 +9,9 @@ import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.raft.internal.node.DefaultId;
 import io.kvorum.raft.internal.node.GroupCalls;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.ListenAddress;
 import io.kvorum.raft.internal.node.LoneStart;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeMemory;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
@@ -44,7 +44,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   private static final int PORT_ATTEMPTS = 5;
   private static final long CLOSE_SECONDS = 120;
 
-  private final BiFunction<Host, Replicas, E> extend;
+  private final BiFunction<NodeContext, Replicas, E> extend;
   private final Scheduler scheduler;
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
@@ -54,7 +54,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   private volatile @Nullable Node<E> node;
   private volatile @Nullable LocalStoreView localStore;
 
-  private NodeLifecycle(BiFunction<Host, Replicas, E> extend, Scheduler scheduler) {
+  private NodeLifecycle(BiFunction<NodeContext, Replicas, E> extend, Scheduler scheduler) {
     this.extend = extend;
     this.scheduler = scheduler;
   }
@@ -66,12 +66,12 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
    * @param extend builds the extension, before any replica starts
    */
   public static <E extends NodeExtension> NodeLifecycle<E> start(
-      NodeSettings settings, BiFunction<Host, Replicas, E> extend) {
+      NodeSettings settings, BiFunction<NodeContext, Replicas, E> extend) {
     NodeLifecycle<E> lifecycle = new NodeLifecycle<>(extend, settings.scheduler());
     StartPlan plan = StartPlan.of(settings);
     synchronized (lifecycle.lock) {
-      Host host = lifecycle.open(plan.settings()).host();
-      lifecycle.localStore = new LocalStoreView(host.privateStore(), host.reserve());
+      NodeContext context = lifecycle.open(plan.settings()).context();
+      lifecycle.localStore = new LocalStoreView(context.privateStore(), context.reserve());
     }
     if (plan.kind() == StartPlan.Kind.GROW) {
       Opened running = new Opened();
@@ -116,7 +116,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
     NodeMemory memory = NodeMemory.of(settings);
     Opened opened = new Opened();
     try {
-      Node<E> opening = new Node<>(Host.open(settings, memory, opened), opened, extend);
+      Node<E> opening = new Node<>(NodeContext.open(settings, memory, opened), opened, extend);
       node = opening;
       opening.start();
       isOpen = true;
@@ -135,24 +135,24 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   }
 
   private void watchForCalls(Node<E> founder) {
-    Host host = founder.host();
+    NodeContext context = founder.context();
     Replica first = founder.replicas().first();
     SplitBrain splitBrain =
         new SplitBrain(
             first,
-            host.directory().identity(),
-            host.settings().bootstrap(),
+            context.directory().identity(),
+            context.settings().bootstrap(),
             () -> founder.replicas().further().isEmpty() && !founder.extension().dependsOnHistory(),
-            call -> scheduler.start("kvorum-" + host.id() + "-join", () -> join(founder, call)));
+            call -> scheduler.start("kvorum-" + context.id() + "-join", () -> join(founder, call)));
     if (splitBrain.mayJoin()) {
       founder.kv().prepareRedirect(() -> !isClosing.get());
     }
-    splitBrain.watch(first.seat().port().calls());
+    splitBrain.watch(first.handle().port().calls());
   }
 
   /* A lone founder gives up its empty history, and starts again as a member of the caller's group. */
   private void join(Node<E> founder, GroupCalls.Call call) {
-    NodeSettings settings = founder.host().settings();
+    NodeSettings settings = founder.context().settings();
     Replica alone = founder.replicas().first();
     try {
       synchronized (lock) {
@@ -167,7 +167,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
         LoneStart.giveUp(settings, call, isEmpty.get() && founder.replicas().further().isEmpty());
         Node<E> member = open(StartPlan.of(settings).settings());
         Objects.requireNonNull(localStore)
-            .redirect(member.host().privateStore(), member.host().reserve());
+            .redirect(member.context().privateStore(), member.context().reserve());
         alone
             .state()
             .observation()
@@ -177,8 +177,8 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       }
     } catch (RuntimeException | Error e) {
       LOG.error("{}: the group of {} was not joined", settings.self().id(), call.caller(), e);
-      boolean unused = founder.serving().fail(e);
-      boolean unusedToo = node().serving().fail(e);
+      boolean unused = founder.lifecycle().fail(e);
+      boolean unusedToo = node().lifecycle().fail(e);
       Optional.ofNullable(settings.listener()).ifPresent(listener -> listener.failed(e));
     }
   }
@@ -186,9 +186,9 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
   /** See {@link io.kvorum.raft.KvNode#close}. */
   @Override
   public void close() {
-    String id = node().host().id();
+    String id = node().context().id();
     boolean isFirst = !isClosing.getAndSet(true);
-    boolean unusedFirst = node().serving().close();
+    boolean unusedFirst = node().lifecycle().close();
     if (isFirst) {
       scheduler.start("kvorum-" + id + "-close", this::shutDown);
     }
@@ -209,7 +209,7 @@ public final class NodeLifecycle<E extends NodeExtension> implements AutoCloseab
       synchronized (lock) {
         closeNode();
       }
-      LOG.info("{}: closed", node().host().id());
+      LOG.info("{}: closed", node().context().id());
       closed.complete(null);
     } catch (Throwable e) {
       node().abandon(e);

@@ -9,8 +9,8 @@ import io.kvorum.api.UnavailableException;
 import io.kvorum.api.UnknownGroupException;
 import io.kvorum.raft.internal.node.DeferredFork;
 import io.kvorum.raft.internal.node.GroupFolder;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.StartPlan;
@@ -47,7 +47,7 @@ public final class Replicas {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replicas.class);
 
-  private final Host host;
+  private final NodeContext context;
   private final Replica first;
   private final Function<String, ReplicaOwner> owners;
   private final Function<Replica, Replica.Attachment> attach;
@@ -68,11 +68,11 @@ public final class Replicas {
    * @param attach builds the services of a replica, before it starts
    */
   Replicas(
-      Host host,
+      NodeContext context,
       Replica first,
       Function<String, ReplicaOwner> owners,
       Function<Replica, Replica.Attachment> attach) {
-    this.host = host;
+    this.context = context;
     this.first = first;
     this.owners = owners;
     this.attach = attach;
@@ -106,7 +106,7 @@ public final class Replicas {
             () ->
                 new UnknownGroupException(
                     "replica "
-                        + host.id()
+                        + context.id()
                         + " hosts no group "
                         + name
                         + ", but "
@@ -129,9 +129,10 @@ public final class Replicas {
     if (Thread.holdsLock(changes)) {
       return work.get();
     }
-    return host.scheduler()
+    return context
+        .scheduler()
         .call(
-            "kvorum-" + host.id() + "-group",
+            "kvorum-" + context.id() + "-group",
             () -> {
               synchronized (changes) {
                 return work.get();
@@ -153,7 +154,7 @@ public final class Replicas {
     return exclusively(
         () -> {
           try {
-            return work.run(GroupFolder.of(host.directory(), name));
+            return work.run(GroupFolder.of(context.directory(), name));
           } catch (IOException e) {
             throw unusable(name, e);
           }
@@ -166,8 +167,8 @@ public final class Replicas {
   void restart() {
     synchronized (changes) {
       try {
-        DurableFiles.deleteTree(GroupFolder.scratch(host.directory()).path());
-        for (GroupFolder folder : GroupFolder.all(host.directory().root())) {
+        DurableFiles.deleteTree(GroupFolder.scratch(context.directory()).path());
+        for (GroupFolder folder : GroupFolder.all(context.directory().root())) {
           further.put(folder.name(), restart(folder));
         }
       } catch (IOException e) {
@@ -188,7 +189,7 @@ public final class Replicas {
       if (members.isEmpty()) {
         return open(folder, joining(folder));
       }
-      members.put(host.id(), host.settings().self()); // it may listen elsewhere now
+      members.put(context.id(), context.settings().self()); // it may listen elsewhere now
       return open(folder, settings(folder, members.values(), List.of()));
     } catch (IOException | RuntimeException e) {
       return notStarted(folder, e);
@@ -267,12 +268,12 @@ public final class Replicas {
    * data directory. A replica that cannot start is listed as failed.
    */
   public void takeUp(String name, Map<String, String> members) {
-    GroupFolder folder = GroupFolder.of(host.directory(), name);
+    GroupFolder folder = GroupFolder.of(context.directory(), name);
     runExclusively(
         () -> {
           try {
             if (!closed && !further.containsKey(name) && !folder.wasUsed()) {
-              LOG.info("{}: group {} counts this node, and is started here", host.id(), name);
+              LOG.info("{}: group {} counts this node, and is started here", context.id(), name);
               HostedReplica unused = join(name, members);
             }
           } catch (IOException | RuntimeException e) {
@@ -293,7 +294,7 @@ public final class Replicas {
 
   /** Ends a replica, and moves its data to {@code outdated/}. */
   public void setAside(String name) {
-    end(name, folder -> folder.setAside(host.scheduler()));
+    end(name, folder -> folder.setAside(context.scheduler()));
   }
 
   /** Ends a replica that the caller starts anew or deletes. Its folder stays as it is. */
@@ -356,7 +357,7 @@ public final class Replicas {
           if (further.containsKey(name)) {
             stop(name);
           }
-          folder.replaceBy(restored, host.scheduler());
+          folder.replaceBy(restored, context.scheduler());
           return join(name); // it starts alone, as after a recovery
         });
   }
@@ -375,14 +376,15 @@ public final class Replicas {
 
   private CompletableFuture<Void> beginToClose(HostedReplica replica) {
     CompletableFuture<Void> end = new CompletableFuture<>();
-    host.scheduler()
+    context
+        .scheduler()
         .start(
-            "kvorum-" + host.id() + "-close",
+            "kvorum-" + context.id() + "-close",
             () -> {
               try {
                 replica.close();
               } catch (RuntimeException | Error e) {
-                LOG.warn("{}: group {} was not closed", host.id(), replica.name(), e);
+                LOG.warn("{}: group {} was not closed", context.id(), replica.name(), e);
               } finally {
                 end.complete(null);
               }
@@ -428,8 +430,8 @@ public final class Replicas {
       DeferredFork.finish(settings, limit.level());
       Replica replica =
           Replica.open(
-              host.forGroup(settings, opened),
-              first.seat().port()::add,
+              context.forGroup(settings, opened),
+              first.handle().port()::add,
               owners.apply(name),
               limit,
               opened);
@@ -443,14 +445,14 @@ public final class Replicas {
   }
 
   private HostedReplica notStarted(GroupFolder folder, Exception why) {
-    LOG.error("{}: group {} could not be started", host.id(), folder.name(), why);
+    LOG.error("{}: group {} could not be started", context.id(), folder.name(), why);
     return HostedReplica.failed(folder.name(), why);
   }
 
   /** Throws UnavailableException after {@link #close}. */
   public void checkOpen() {
     if (closed) {
-      throw new UnavailableException("replica " + host.id() + " is closed", null);
+      throw new UnavailableException("replica " + context.id() + " is closed", null);
     }
   }
 
@@ -458,7 +460,7 @@ public final class Replicas {
   private NodeSettings joining(GroupFolder folder) {
     List<String> nodes =
         first.membership().all().entrySet().stream()
-            .filter(node -> !node.getKey().equals(host.id()))
+            .filter(node -> !node.getKey().equals(context.id()))
             .map(Map.Entry::getValue)
             .toList();
     if (nodes.isEmpty()) {
@@ -470,18 +472,18 @@ public final class Replicas {
   private NodeSettings joining(GroupFolder folder, Map<String, String> addresses) {
     Map<String, Member> members = new TreeMap<>();
     addresses.forEach((id, address) -> members.put(id, Member.of(id, address)));
-    members.put(host.id(), host.settings().self());
+    members.put(context.id(), context.settings().self());
     return settings(folder, members.values(), List.copyOf(addresses.values()));
   }
 
   /** The settings of a replica that a recovery or restore has left as the only member. */
   public NodeSettings alone(GroupFolder folder) {
-    return settings(folder, List.of(host.settings().self()), List.of());
+    return settings(folder, List.of(context.settings().self()), List.of());
   }
 
   private NodeSettings settings(
       GroupFolder folder, Collection<Member> members, List<String> toJoin) {
-    return host.settings().ofGroup(folder.name(), folder.path(), members, toJoin);
+    return context.settings().ofGroup(folder.name(), folder.path(), members, toJoin);
   }
 
   /** The failure of a change to a group's folder. */

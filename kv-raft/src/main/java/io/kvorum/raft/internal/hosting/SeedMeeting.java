@@ -2,8 +2,8 @@
 package io.kvorum.raft.internal.hosting;
 
 import io.kvorum.api.GroupMember;
-import io.kvorum.raft.internal.node.GroupSeat;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.GroupHandle;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.Seeds;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
@@ -52,9 +52,9 @@ final class SeedMeeting implements AutoCloseable {
 
   private static final int QUIET_ROUNDS = 10;
 
-  private final Host host;
+  private final NodeContext context;
   private final Replica first;
-  private final GroupSeat seat;
+  private final GroupHandle handle;
   private final Scheduler scheduler;
   private final SeedHistories histories = new SeedHistories();
   private final Worker rounds;
@@ -66,11 +66,11 @@ final class SeedMeeting implements AutoCloseable {
   private boolean isClosed;
 
   SeedMeeting(Replica first) {
-    this.host = first.host();
+    this.context = first.context();
     this.first = first;
-    this.seat = first.seat();
-    this.scheduler = host.scheduler();
-    this.rounds = scheduler.worker("kvorum-" + host.id() + "-seeds", this::run);
+    this.handle = first.handle();
+    this.scheduler = context.scheduler();
+    this.rounds = scheduler.worker("kvorum-" + context.id() + "-seeds", this::run);
   }
 
   /** Waits briefly for the first round, so that a node of another history is never ready. */
@@ -103,25 +103,25 @@ final class SeedMeeting implements AutoCloseable {
 
   private boolean lacksPeer() {
     return first.leader().isEmpty()
-        || !seat.links().unreachable().isEmpty()
+        || !handle.links().unreachable().isEmpty()
         || !histories.areAllOwn();
   }
 
   private void round() {
     closeUnusedLinks();
     Optional<String> before = histories.objection();
-    Set<String> seeds = Seeds.of(host.settings()).addresses();
+    Set<String> seeds = Seeds.of(context.settings()).addresses();
     histories.keep(seeds);
     CompletableFuture<?>[] visits =
         seeds.stream().map(this::visitSeed).toArray(CompletableFuture<?>[]::new);
     CompletableFuture.allOf(visits).join(); // each is bounded
     if (before.isEmpty()) {
-      histories.objection().ifPresent(why -> LOG.warn("{}: {}", host.id(), why));
+      histories.objection().ifPresent(why -> LOG.warn("{}: {}", context.id(), why));
     }
   }
 
   private CompletableFuture<?> visitSeed(String seed) {
-    if (seed.equals(host.settings().self().address())) {
+    if (seed.equals(context.settings().self().address())) {
       histories.heard(seed, SeedHistories.Answer.OWN);
       return CompletableFuture.completedFuture(null);
     }
@@ -131,9 +131,9 @@ final class SeedMeeting implements AutoCloseable {
               SeedHistories.Answer answer = judge(response);
               histories.heard(seed, answer);
               if (answer == SeedHistories.Answer.OWN) {
-                PeerAnswer.Members told = response.answer().orElseThrow();
-                meet(seed, told);
-                visitMoved(told);
+                PeerAnswer.Members reply = response.answer().orElseThrow();
+                meet(seed, reply);
+                visitMoved(reply);
               } else if (answer == SeedHistories.Answer.NONE && histories.objection().isEmpty()) {
                 first.admission().announceAt(seed, this::ask);
               }
@@ -153,14 +153,14 @@ final class SeedMeeting implements AutoCloseable {
         : SeedHistories.Answer.SILENT;
   }
 
-  private boolean isOfGroup(PeerAnswer.Members told) {
-    return told.group().equals(seat.server().group());
+  private boolean isOfGroup(PeerAnswer.Members reply) {
+    return reply.group().equals(handle.server().group());
   }
 
   /* An address that is passed on may be stale, so only the node at that address is believed. */
-  private void visitMoved(PeerAnswer.Members told) {
-    for (GroupMember member : told.members().values()) {
-      if (hasMoved(member) && !member.id().equals(told.self()) && visited.add(member.address())) {
+  private void visitMoved(PeerAnswer.Members reply) {
+    for (GroupMember member : reply.members().values()) {
+      if (hasMoved(member) && !member.id().equals(reply.self()) && visited.add(member.address())) {
         CompletableFuture<?> unused = // the next round asks again
             askMembers(member.address())
                 .thenAccept(
@@ -174,23 +174,23 @@ final class SeedMeeting implements AutoCloseable {
   }
 
   private boolean hasMoved(GroupMember member) {
-    String known = seat.members().known().get(member.id());
-    return known != null && !known.equals(member.address()) && !member.id().equals(host.id());
+    String known = handle.members().known().get(member.id());
+    return known != null && !known.equals(member.address()) && !member.id().equals(context.id());
   }
 
   /* Each of the two nodes learns where the other one is. */
-  private void meet(String address, PeerAnswer.Members told) {
-    if (told.self().equals(host.id())) {
+  private void meet(String address, PeerAnswer.Members reply) {
+    if (reply.self().equals(context.id())) {
       return;
     }
-    GroupMember peer = told.members().get(told.self());
-    if (peer != null && hasMoved(peer) && seat.links().unreachable().containsKey(peer.id())) {
-      seat.port().follow(peer.id(), peer.address());
+    GroupMember peer = reply.members().get(reply.self());
+    if (peer != null && hasMoved(peer) && handle.links().unreachable().containsKey(peer.id())) {
+      handle.port().follow(peer.id(), peer.address());
     }
-    GroupMember self = told.members().get(host.id());
-    boolean isStale = self != null && !self.address().equals(host.settings().self().address());
-    if (isStale || !seat.eligibility().hasAnswered(told.self())) {
-      first.admission().greetAt(address, told.self(), this::ask);
+    GroupMember self = reply.members().get(context.id());
+    boolean isStale = self != null && !self.address().equals(context.settings().self().address());
+    if (isStale || !handle.eligibility().hasAnswered(reply.self())) {
+      first.admission().greetAt(address, reply.self(), this::ask);
     }
   }
 
@@ -210,8 +210,8 @@ final class SeedMeeting implements AutoCloseable {
 
   /* Apart from the links of the group, on which a silent address counts as a silent member. */
   private synchronized PeerLinks linkTo(String address) {
-    PeerLinks link = links.computeIfAbsent(address, seat.links()::beyond);
-    link.speakFor(host.directory().identity()::history);
+    PeerLinks link = links.computeIfAbsent(address, handle.links()::beyond);
+    link.speakFor(context.directory().identity()::history);
     if (isClosed) {
       link.close();
     }

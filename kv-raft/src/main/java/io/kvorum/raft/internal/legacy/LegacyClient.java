@@ -92,9 +92,14 @@ public final class LegacyClient {
       return askReplica(new PeerRequest.TermProbe(greeting.asker()))
           .thenApply(
               answer ->
-                  answer instanceof PeerAnswer.Term told
+                  answer instanceof PeerAnswer.Term response
                       ? new PeerAnswer.Acquainted(
-                          told.term(), true, false, false, false, PeerAnswer.Acquainted.NO_CLOCK)
+                          response.term(),
+                          true,
+                          false,
+                          false,
+                          false,
+                          PeerAnswer.Acquainted.NO_CLOCK)
                       : answer);
     } else if ((request instanceof PeerRequest.AddMember
             || request instanceof PeerRequest.RemoveMember)

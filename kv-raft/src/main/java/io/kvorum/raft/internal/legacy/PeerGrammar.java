@@ -154,7 +154,7 @@ final class PeerGrammar {
 
   /** Whether version 1 has this request between replicas. */
   static boolean knows(PeerRequest request) {
-    return !(request instanceof PeerRequest.AskCondition
+    return !(request instanceof PeerRequest.AskNodeStatus
         || request instanceof PeerRequest.CloseTimestamp
         || request instanceof PeerRequest.Turn
         || request instanceof PeerRequest.Call);

@@ -30,7 +30,7 @@ public final class Maintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
 
   /** The longest time for which an expired value stays readable in a quiet group. */
-  private static final Duration LOOK_PERIOD = Duration.ofMillis(250);
+  private static final Duration POLL_PERIOD = Duration.ofMillis(250);
 
   private static final Duration SHORTEST_PERIOD = Duration.ofMillis(100);
   private static final Duration LONGEST_PERIOD = Duration.ofSeconds(10);
@@ -100,12 +100,12 @@ public final class Maintenance implements AutoCloseable {
 
   private void run() {
     try {
-      long next = scheduler.nanos() + LOOK_PERIOD.toNanos();
+      long next = scheduler.nanos() + POLL_PERIOD.toNanos();
       clocks.turn();
       while (!rested(next - scheduler.nanos())) {
         clocks.turn();
         boolean unfinished = propose();
-        next = scheduler.nanos() + (unfinished ? SHORTEST_PERIOD : LOOK_PERIOD).toNanos();
+        next = scheduler.nanos() + (unfinished ? SHORTEST_PERIOD : POLL_PERIOD).toNanos();
         long until = next;
         if (!collection.run(() -> worker.isStopping() || scheduler.nanos() - until >= 0)) {
           LOG.trace("the collection goes on after the next look");

@@ -67,7 +67,7 @@ public final class EligibilityCheck implements AutoCloseable {
 
   private static final long PAUSE_MILLIS = 100;
   private static final long LONG_PAUSE_MILLIS = 300;
-  private static final long TOLD_AFTER_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long LOG_AFTER_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final String self;
   private final String address;
@@ -79,7 +79,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private final Barrier barrier;
   private final GroupClock clock;
   private final Consumer<Throwable> failed;
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private final BooleanSupplier leads;
   private final Scheduler scheduler;
   private final Set<String> beingGreeted = ConcurrentHashMap.newKeySet(); // beside the rounds
@@ -101,7 +101,7 @@ public final class EligibilityCheck implements AutoCloseable {
 
   // Confined to the thread of the rounds.
   private final Map<String, Standing> met = new TreeMap<>();
-  private boolean told;
+  private boolean hasLogged;
   private long majoritySince; // of a first start; 0: there was none yet
 
   /**
@@ -112,7 +112,7 @@ public final class EligibilityCheck implements AutoCloseable {
    * @param peers asks another member, by its name, or by its address if the settings do not name it
    * @param leads whether this replica leads now
    * @param failed called when the replica must stop
-   * @param patience the timeout: how long a replica that cannot be reached is waited for: the
+   * @param timeout how long a replica that cannot be reached is waited for: the
    *     longest time that an election may take
    */
   public EligibilityCheck(
@@ -128,7 +128,7 @@ public final class EligibilityCheck implements AutoCloseable {
       GroupClock clock,
       BooleanSupplier leads,
       Consumer<Throwable> failed,
-      Duration patience,
+      Duration timeout,
       Scheduler scheduler) {
     this.self = self;
     this.address = address;
@@ -142,7 +142,7 @@ public final class EligibilityCheck implements AutoCloseable {
     this.barrier = barrier;
     this.clock = clock;
     this.failed = failed;
-    this.patienceNanos = patience.toNanos();
+    this.timeoutNanos = timeout.toNanos();
     this.leads = leads;
   }
 
@@ -202,7 +202,7 @@ public final class EligibilityCheck implements AutoCloseable {
   private void rounds(Worker worker) {
     long begin = scheduler.nanos();
     while (!worker.isStopping()) {
-      boolean waited = scheduler.nanos() - begin >= patienceNanos;
+      boolean waited = scheduler.nanos() - begin >= timeoutNanos;
       Map<String, String> silent = isOutdated ? Map.of() : greet();
       long since = scheduler.nanos() - begin;
       if (silent.containsValue(CompletionCause.NO_ANSWER)) {
@@ -220,7 +220,7 @@ public final class EligibilityCheck implements AutoCloseable {
         // An unreachable member gets a shorter timeout than a slow member: the vote of this replica
         // may be needed.
         boolean slow = silent.containsValue(CompletionCause.NO_ANSWER);
-        if (silent.isEmpty() || since >= (slow ? patienceNanos : patienceNanos / 4)) {
+        if (silent.isEmpty() || since >= (slow ? timeoutNanos : timeoutNanos / 4)) {
           goOn();
           continue;
         }
@@ -578,8 +578,8 @@ public final class EligibilityCheck implements AutoCloseable {
   }
 
   private void tell(long begin, Map<String, String> silent) {
-    if (!told && scheduler.nanos() - begin >= TOLD_AFTER_NANOS) {
-      told = true;
+    if (!hasLogged && scheduler.nanos() - begin >= LOG_AFTER_NANOS) {
+      hasLogged = true;
       if (memory.isAfterRemoval()) {
         LOG.warn(
             "{}: this node has deleted what it held of the group. The group goes on when enough"

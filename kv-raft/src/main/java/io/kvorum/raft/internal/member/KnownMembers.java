@@ -120,7 +120,7 @@ public final class KnownMembers {
             response ->
                 response
                     .answer()
-                    .filter(told -> told.group().equals(group))
+                    .filter(reply -> reply.group().equals(group))
                     .ifPresent(answers::add));
   }
 
@@ -132,14 +132,14 @@ public final class KnownMembers {
     }
     List<PeerAnswer.Members> leaders = answers.stream().filter(KnownMembers::isOfLeader).toList();
     Map<String, String> named = new HashMap<>();
-    (leaders.isEmpty() ? answers : leaders).forEach(told -> named.putAll(told.addresses()));
+    (leaders.isEmpty() ? answers : leaders).forEach(reply -> named.putAll(reply.addresses()));
     named.keySet().removeAll(asked); // the log may have removed one of them meanwhile
     heard.keySet().retainAll(named.keySet());
     heard.putAll(named);
   }
 
-  private static boolean isOfLeader(PeerAnswer.Members told) {
-    GroupMember teller = told.members().get(told.self());
+  private static boolean isOfLeader(PeerAnswer.Members reply) {
+    GroupMember teller = reply.members().get(reply.self());
     return teller != null && teller.leads();
   }
 }

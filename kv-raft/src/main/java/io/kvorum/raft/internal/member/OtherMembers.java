@@ -70,20 +70,20 @@ final class OtherMembers implements Peers {
    * @return whether enough of them know the same members, see {@link Answers#enough}
    */
   boolean areAgreedBy(Set<String> some) {
-    Map<String, Map<String, String>> told = new ConcurrentHashMap<>();
+    Map<String, Map<String, String>> reported = new ConcurrentHashMap<>();
     CompletableFuture.allOf(
             some.stream()
                 .map(
                     member ->
                         call(member, new PeerRequest.AskMembers(), ticker, answerMillis)
-                            .thenAccept(response -> told.put(member, toldBy(response))))
+                            .thenAccept(response -> reported.put(member, membersIn(response))))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
-    long agree = told.values().stream().filter(each -> each.keySet().equals(names())).count();
+    long agree = reported.values().stream().filter(each -> each.keySet().equals(names())).count();
     if (agree >= Answers.enough(known.size() + 1)) {
       return true;
     }
-    told.values().stream()
+    reported.values().stream()
         .filter(each -> !each.isEmpty() && !each.keySet().equals(names()))
         .findFirst()
         .ifPresent(this::goBy);
@@ -91,7 +91,7 @@ final class OtherMembers implements Peers {
   }
 
   /* Empty if there was no answer. Version 0.1 changes no members. */
-  private Map<String, String> toldBy(Response<PeerAnswer.Members> response) {
+  private Map<String, String> membersIn(Response<PeerAnswer.Members> response) {
     if (response.isInvalid()) {
       return known;
     }
@@ -101,8 +101,8 @@ final class OtherMembers implements Peers {
     return others;
   }
 
-  private void goBy(Map<String, String> told) {
-    Map<String, String> next = new TreeMap<>(told);
+  private void goBy(Map<String, String> reported) {
+    Map<String, String> next = new TreeMap<>(reported);
     next.replaceAll((id, address) -> id.equals(known.get(id)) ? id : address);
     known = next;
   }

@@ -169,7 +169,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Where the bytes of large values are. */
-  public Path parts() {
+  public Path blobs() {
     return root.resolve("parts");
   }
 

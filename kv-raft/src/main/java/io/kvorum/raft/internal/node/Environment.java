@@ -31,7 +31,7 @@ public interface Environment {
      * Opens the log of a group, and starts its replica as a follower whose election timer is held.
      * With the first group the port begins to listen.
      */
-    RaftGroup add(Host host, HostedGroup group) throws IOException;
+    RaftGroup add(NodeContext context, HostedGroup group) throws IOException;
 
     /**
      * Begins to send the heartbeats of many groups in one request each.
@@ -80,7 +80,7 @@ public interface Environment {
    *
    * @param network as {@link #network} has returned it
    */
-  Raft raft(Host host, Network network, Inbox inbox);
+  Raft raft(NodeContext context, Network network, Inbox inbox);
 
   /** Listens for a node that has no group yet. Raft's messages get no answer. */
   Listening listen(NodeSettings settings, GroupCalls calls, RpcServer.Handler requests);

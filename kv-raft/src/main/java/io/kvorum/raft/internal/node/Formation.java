@@ -43,7 +43,7 @@ final class Formation {
   private static final long ANSWER_MILLIS = 4_000;
   private static final Duration TELL_EVERY = Duration.ofSeconds(10);
 
-  // The facts in the condition of a node with an empty directory.
+  // The facts in the status of a node with an empty directory.
   private static final String ID = "forming-id";
   private static final String START = "forming-start";
   private static final String CLUSTER = "forming-cluster";
@@ -78,7 +78,7 @@ final class Formation {
   Map<String, String> members() {
     Deadline deadline = settings.scheduler().deadline(settings.startup().timeout());
     Deadline fresh = MemberNames.untilDnsIsFresh(settings);
-    WaitingPort port = new WaitingPort(settings, this::called, this::condition);
+    WaitingPort port = new WaitingPort(settings, this::called, this::nodeStatus);
     try (PeerLinks links =
         PeerLinks.ofClient(
             Map::of,
@@ -87,7 +87,7 @@ final class Formation {
             Duration.ofMillis(ANSWER_MILLIS))) {
       Deadline listened =
           settings.scheduler().deadline(Duration.ofMillis(WaitingPort.listeningMillis(settings)));
-      Deadline told = settings.scheduler().deadline(TELL_EVERY);
+      Deadline nextLog = settings.scheduler().deadline(TELL_EVERY);
       for (int rounds = 0; ; rounds++) {
         Map<String, String> members;
         try {
@@ -116,8 +116,8 @@ final class Formation {
                   + ": "
                   + obstacle,
               null);
-        } else if (told.hasPassed()) {
-          told = told.anew();
+        } else if (nextLog.hasPassed()) {
+          nextLog = nextLog.anew();
           LOG.warn("{}: waiting for the cluster: {}", settings.self().id(), obstacle);
         }
         settings
@@ -145,8 +145,8 @@ final class Formation {
       String address = asked.getKey();
       Responses responses = asked.getValue().join();
       PeerAnswer.Members members = responses.members().answer().orElse(null);
-      Response<PeerAnswer.Condition> condition = responses.condition();
-      PeerAnswer.Condition told = condition == null ? null : condition.answer().orElse(null);
+      Response<PeerAnswer.NodeStatus> nodeStatus = responses.nodeStatus();
+      PeerAnswer.NodeStatus response = nodeStatus == null ? null : nodeStatus.answer().orElse(null);
       if (members != null) {
         if (!hasListened
             && !seeds.addresses().contains(address)
@@ -159,12 +159,12 @@ final class Formation {
         }
         veto = "replica " + members.self() + " at " + address + " belongs to a cluster";
         callers.addAll(members.addresses().values());
-      } else if (told != null && told.fact(ID).isPresent()) {
-        add(empty, address, told.facts());
-      } else if (told != null) {
+      } else if (response != null && response.fact(ID).isPresent()) {
+        add(empty, address, response.facts());
+      } else if (response != null) {
         others.put(address, "it is starting");
       } else {
-        others.put(address, (condition == null ? responses.members() : condition).why());
+        others.put(address, (nodeStatus == null ? responses.members() : nodeStatus).why());
       }
     }
     String known = veto;
@@ -225,9 +225,9 @@ final class Formation {
     }
   }
 
-  /* Only a node that refuses to name its members is asked for its condition. */
+  /* Only a node that refuses to name its members is asked for its status. */
   private record Responses(
-      Response<PeerAnswer.Members> members, @Nullable Response<PeerAnswer.Condition> condition) {}
+      Response<PeerAnswer.Members> members, @Nullable Response<PeerAnswer.NodeStatus> nodeStatus) {}
 
   private static CompletableFuture<Responses> ask(Peers peers, String address, Ticker ticker) {
     Deadline end = ticker.deadline(Duration.ofMillis(ANSWER_MILLIS));
@@ -239,8 +239,8 @@ final class Formation {
                     ? CompletableFuture.completedFuture(new Responses(members, null))
                     : peers
                         .call(
-                            address, new PeerRequest.AskCondition(), ticker, end.remainingMillis())
-                        .thenApply(condition -> new Responses(members, condition)));
+                            address, new PeerRequest.AskNodeStatus(), ticker, end.remainingMillis())
+                        .thenApply(nodeStatus -> new Responses(members, nodeStatus)));
   }
 
   private void called(String by, List<String> addresses) {
@@ -248,17 +248,17 @@ final class Formation {
     callers.addAll(addresses);
   }
 
-  private PeerAnswer condition() {
+  private PeerAnswer nodeStatus() {
     String known = veto;
     if (known != null) {
       return new PeerAnswer.Refused(Refusal.NOT_LEADER, "it waits for its cluster: " + known);
     }
     String why = "the replica is starting"; // for a group that asks for its member's status
-    return new PeerAnswer.Condition(
+    return new PeerAnswer.NodeStatus(
         Map.of(
-            PeerAnswer.Condition.BEHIND,
+            PeerAnswer.NodeStatus.BEHIND,
             why,
-            PeerAnswer.Condition.UNFIT,
+            PeerAnswer.NodeStatus.UNFIT,
             why,
             ID,
             settings.self().id(),

@@ -100,7 +100,9 @@ final class Joining {
     long millis = settings.requestTimeout().toMillis() / Math.max(1, addresses.size());
     Map<String, PeerAnswer.Members> answers = new LinkedHashMap<>();
     for (String address : addresses) {
-      askMembers(settings, address, millis).answer().ifPresent(told -> answers.put(address, told));
+      askMembers(settings, address, millis)
+          .answer()
+          .ifPresent(reply -> answers.put(address, reply));
     }
     return answers;
   }
@@ -156,7 +158,7 @@ final class Joining {
     return !listed.address().equals(settings.self().address())
         && askMembers(settings, listed.address(), millis)
             .answer()
-            .filter(told -> isOfGroup(settings, told) && told.self().equals(listed.id()))
+            .filter(reply -> isOfGroup(settings, reply) && reply.self().equals(listed.id()))
             .isPresent();
   }
 

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class MemberNames {
 
   /** A name server that is away must not keep the replica from starting. */
-  private static final long PATIENCE_MILLIS = 2_000;
+  private static final long TIMEOUT_MILLIS = 2_000;
 
   /* The cache of the JVM and the records of a cluster's DNS each live for 30 s by default. */
   private static final long STALE_MILLIS = 60_000;
@@ -50,10 +50,10 @@ public final class MemberNames {
    *
    * @throws InvalidArgumentException if the name is not known when the time has passed
    */
-  public static String ownHost(Duration patience, Scheduler scheduler) {
+  public static String ownHost(Duration maxWait, Scheduler scheduler) {
     return await(
         "the name of this host",
-        patience,
+        maxWait,
         () -> {
           InetAddress own = InetAddress.getLocalHost();
           String full = own.getCanonicalHostName();
@@ -73,10 +73,10 @@ public final class MemberNames {
    *
    * @throws InvalidArgumentException if the address is not known when the time has passed
    */
-  public static InetAddress addressOf(Member member, Duration patience, Scheduler scheduler) {
+  public static InetAddress addressOf(Member member, Duration maxWait, Scheduler scheduler) {
     return await(
         "host \"" + member.host() + "\" of peer " + member.id(),
-        patience,
+        maxWait,
         () -> InetAddress.getByName(member.host()),
         scheduler);
   }
@@ -103,17 +103,17 @@ public final class MemberNames {
     T find() throws UnknownHostException;
   }
 
-  static <T> T await(String what, Duration patience, Lookup<T> lookup, Scheduler scheduler) {
-    long end = scheduler.nanos() + patience.toNanos();
+  static <T> T await(String what, Duration maxWait, Lookup<T> lookup, Scheduler scheduler) {
+    long end = scheduler.nanos() + maxWait.toNanos();
     for (int tries = 0; ; tries++) {
       try {
         return lookup.find();
       } catch (UnknownHostException e) {
         if (scheduler.nanos() - end >= 0) {
           throw new InvalidArgumentException(
-              what + " is not known" + (patience.isZero() ? "" : " after " + patience));
+              what + " is not known" + (maxWait.isZero() ? "" : " after " + maxWait));
         } else if (tries == 0) {
-          LOG.warn("{} is not known yet; waiting for up to {}", what, patience);
+          LOG.warn("{} is not known yet; waiting for up to {}", what, maxWait);
         }
         scheduler.pause(scheduler.backoffNanos(PAUSES, tries), "while a host name was waited for");
       }
@@ -186,7 +186,7 @@ public final class MemberNames {
     for (Member member : members) {
       found.add(lookUp(self, member, names, scheduler));
     }
-    long deadline = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+    long deadline = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
     Map<InetSocketAddress, Member> owners = new HashMap<>();
     for (int i = 0; i < members.size(); i++) {
       Member member = members.get(i);

@@ -139,7 +139,7 @@ public record NodeSettings(
    * What of the log stays below a checkpoint: half of what may lie between two of them, and at most
    * 10,000 entries. It spares a replica that was away only briefly the whole copy. More may stay
    * for a replica that is sent a copy, as long as more is left on the disk than the reserve, by
-   * what may be written before the next look.
+   * what may be written before the next poll.
    *
    * @param directory of the log
    */

@@ -13,8 +13,8 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.raft.GroupMembers;
+import io.kvorum.raft.internal.raft.MemberView;
 import io.kvorum.raft.internal.raft.RaftGroup;
-import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.rpc.Network;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.service.Caller;
@@ -42,13 +42,13 @@ public final class RaftPort {
   private final GroupCalls calls;
   private final Environment.Raft raft;
   private final Runnable releaseHost;
-  private final GroupSeat first;
+  private final GroupHandle first;
 
-  private RaftPort(Host host, HostedGroup group, Opened opened) throws IOException {
-    NodeSettings settings = host.settings();
-    this.identity = host.directory().identity();
+  private RaftPort(NodeContext context, HostedGroup group, Opened opened) throws IOException {
+    NodeSettings settings = context.settings();
+    this.identity = context.directory().identity();
     Network network = settings.network();
-    this.self = host.id();
+    this.self = context.id();
     this.gates = new Gates(self);
     this.firstId = NodeSettings.idOf(settings.cluster());
     this.calls = new GroupCalls(settings);
@@ -58,7 +58,7 @@ public final class RaftPort {
         settings
             .environment()
             .raft(
-                host,
+                context,
                 network,
                 new Environment.Inbox(
                     gates,
@@ -66,14 +66,14 @@ public final class RaftPort {
                     new Callers((request, caller) -> answer(request, caller, identity.history()))));
     AutoCloseable unusedToo = opened.add(raft::close);
     this.first =
-        seat(
-            host,
+        handle(
+            context,
             group,
             members -> {
               PeerLinks links =
                   opened.add(
                       new PeerLinks(
-                          host.id(),
+                          context.id(),
                           settings.memberAddresses(),
                           members::known,
                           network,
@@ -89,31 +89,33 @@ public final class RaftPort {
    * Listens, for the first group of the node. {@code opened} closes the port again when a later
    * step of the start fails.
    */
-  public static RaftPort open(Host host, HostedGroup group, Opened opened) throws IOException {
-    return new RaftPort(host, group, opened);
+  public static RaftPort open(NodeContext context, HostedGroup group, Opened opened)
+      throws IOException {
+    return new RaftPort(context, group, opened);
   }
 
   /** Adds another group. {@code opened} ends it when a later step of its start fails. */
-  public GroupSeat add(Host host, HostedGroup group, Opened opened) throws IOException {
-    UUID id = NodeSettings.idOf(host.settings().cluster());
+  public GroupHandle add(NodeContext context, HostedGroup group, Opened opened) throws IOException {
+    UUID id = NodeSettings.idOf(context.settings().cluster());
     AutoCloseable unused = opened.add(() -> remove(id));
-    return seat(host, group, members -> opened.add(first.links().inGroup(id, members::known)));
+    return handle(context, group, members -> opened.add(first.links().inGroup(id, members::known)));
   }
 
-  private GroupSeat seat(Host host, HostedGroup group, Function<GroupMembers, PeerLinks> linksOf)
+  private GroupHandle handle(
+      NodeContext context, HostedGroup group, Function<GroupMembers, PeerLinks> linksOf)
       throws IOException {
-    NodeSettings settings = host.settings();
+    NodeSettings settings = context.settings();
     UUID id = NodeSettings.idOf(settings.cluster());
     groups.put(id, group);
-    VotingEligibility eligibility = gates.begin(id, host.directory().identity()::history);
+    VotingEligibility eligibility = gates.begin(id, context.directory().identity()::history);
     if (settings.keepsLearners()) {
       eligibility.outliveRemoval();
     }
-    RaftGroup server = raft.add(host, group);
+    RaftGroup server = raft.add(context, group);
     VoteGate gate =
-        new VoteGate(server.voter(), eligibility, host.scheduler(), settings.electionMin());
+        new VoteGate(server.voter(), eligibility, context.scheduler(), settings.electionMin());
     gates.open(id, gate);
-    host.directory().incarnations().moved().forEach(raft::follow);
+    context.directory().incarnations().moved().forEach(raft::follow);
     GroupMembers members = new GroupMembers(server);
     PeerLinks links = linksOf.apply(members);
     KnownMembers known =
@@ -123,13 +125,13 @@ public final class RaftPort {
             server::isElected,
             eligibility::isComplete,
             links,
-            host.scheduler());
-    return new GroupSeat(
+            context.scheduler());
+    return new GroupHandle(
         this,
         server,
         members,
         links,
-        new Roster(server, members, links, host.scheduler()),
+        new MemberView(server, members, links, context.scheduler()),
         eligibility,
         gate,
         new Identities(known));
@@ -170,7 +172,7 @@ public final class RaftPort {
   }
 
   /** The handle of the first group. */
-  public GroupSeat first() {
+  public GroupHandle first() {
     return first;
   }
 

@@ -72,14 +72,14 @@ public final class RestoredDirectory {
    * backup. Throws as {@link Restore#fill}.
    *
    * @param ofGroup name this node alone
-   * @param parts of the node
+   * @param blobs of the node
    * @param forkedAt when the newest history of the group began; the new history begins later
    * @param check sees the store first, and may refuse it
    * @return the last commit that was restored
    */
   public static Commit fillInCluster(
       NodeSettings ofGroup,
-      LocalBlobs parts,
+      LocalBlobs blobs,
       Path source,
       long forkedAt,
       Consumer<CheckpointableStore> check)
@@ -89,7 +89,7 @@ public final class RestoredDirectory {
     try (DirectoryLock lock = DirectoryLock.take(root);
         CheckpointableStore store = StoppedReplica.openStore(root, ofGroup.environment())) {
       lock.mark();
-      Commit last = Restore.fill(store, parts, source, MvccStore.LATEST, root.resolve(SCRATCH));
+      Commit last = Restore.fill(store, blobs, source, MvccStore.LATEST, root.resolve(SCRATCH));
       check.accept(store);
       HistoryFork.beginInCluster(store, root, ofGroup.cluster(), forkedAt, ofGroup.scheduler());
       ReplicaIdentity.write(root, ofGroup);
@@ -126,15 +126,15 @@ public final class RestoredDirectory {
     try (MvccStore local = RocksMvccStore.open(root.resolve("local"), options)) {
       long unused = local.lastCommitTs(); // it is there now, and empty
     }
-    BlobStore parts = BlobStore.open(root.resolve("parts"));
+    BlobStore blobs = BlobStore.open(root.resolve("parts"));
     Commit last;
     if (moment == null) {
-      last = writeGroup(parts, source, upTo, false);
+      last = writeGroup(blobs, source, upTo, false);
     } else {
       for (String name : moment.groups()) {
-        writeFurther(name, parts, Moment.of(source, name), moment.ts());
+        writeFurther(name, blobs, Moment.of(source, name), moment.ts());
       }
-      Commit first = writeGroup(parts, Moment.ofFirst(source), moment.firstTs(), true);
+      Commit first = writeGroup(blobs, Moment.ofFirst(source), moment.firstTs(), true);
       last = new Commit(moment.ts(), first.position());
     }
     ReplicaIdentity.write(root, settings);
@@ -142,7 +142,7 @@ public final class RestoredDirectory {
   }
 
   /* As a group that this node hosts alone, and starts with itself. */
-  private void writeFurther(String name, BlobStore parts, Path source, long upTo)
+  private void writeFurther(String name, BlobStore blobs, Path source, long upTo)
       throws IOException {
     GroupFolder folder = GroupFolder.of(root, name);
     NodeSettings ofGroup =
@@ -151,21 +151,21 @@ public final class RestoredDirectory {
     try (DirectoryLock lock = DirectoryLock.take(folder.path())) {
       lock.mark();
       Commit unused =
-          new RestoredDirectory(ofGroup, folder.path()).writeGroup(parts, source, upTo, true);
+          new RestoredDirectory(ofGroup, folder.path()).writeGroup(blobs, source, upTo, true);
     }
     ReplicaIdentity.write(folder.path(), ofGroup);
     Member self = settings.self(); // the start puts in where it listens then
     folder.begin(self.id() + "=" + self.withPort(Math.max(1, self.port())).address());
   }
 
-  private Commit writeGroup(BlobStore parts, Path source, long upTo, boolean isOfMany)
+  private Commit writeGroup(BlobStore blobs, Path source, long upTo, boolean isOfMany)
       throws IOException {
     StoreOptions options = settings.storeOptions().withFsmSyncMode(SyncMode.SYNC);
     try (CheckpointableStore store = RocksMvccStore.open(root.resolve("store"), options)) {
       Commit last =
           isOfMany
-              ? Restore.fillOneOfAll(store, parts, source, upTo, root.resolve(SCRATCH))
-              : Restore.fill(store, parts, source, upTo, root.resolve(SCRATCH));
+              ? Restore.fillOneOfAll(store, blobs, source, upTo, root.resolve(SCRATCH))
+              : Restore.fill(store, blobs, source, upTo, root.resolve(SCRATCH));
       HistoryFork.begin(
           store,
           root,
@@ -199,8 +199,8 @@ public final class RestoredDirectory {
   /* Deletes the written files, so that the call can be repeated. */
   private void clear(Throwable failure) {
     try {
-      for (Path part : content()) {
-        try (Stream<Path> files = Files.walk(part)) {
+      for (Path entry : content()) {
+        try (Stream<Path> files = Files.walk(entry)) {
           for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
             Files.delete(file);
           }

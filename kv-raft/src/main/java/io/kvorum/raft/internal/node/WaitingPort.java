@@ -24,7 +24,7 @@ final class WaitingPort {
 
   private final NodeSettings settings;
   private final BiConsumer<String, List<String>> onCall;
-  private final Supplier<PeerAnswer> condition;
+  private final Supplier<PeerAnswer> nodeStatus;
   private final Environment.Listening server;
 
   /**
@@ -32,15 +32,15 @@ final class WaitingPort {
    *
    * @param onCall called with the name of a caller, and addresses of its group; none if the caller
    *     has named none
-   * @param condition answers {@link PeerRequest.AskCondition}
+   * @param nodeStatus answers {@link PeerRequest.AskNodeStatus}
    */
   WaitingPort(
       NodeSettings settings,
       BiConsumer<String, List<String>> onCall,
-      Supplier<PeerAnswer> condition) {
+      Supplier<PeerAnswer> nodeStatus) {
     this.settings = settings;
     this.onCall = onCall;
-    this.condition = condition;
+    this.nodeStatus = nodeStatus;
     this.server = open();
   }
 
@@ -79,7 +79,7 @@ final class WaitingPort {
       called(probe.asker(), List.of(), sender);
     }
     return CompletableFuture.completedFuture(
-        request instanceof PeerRequest.AskCondition ? condition.get() : starting());
+        request instanceof PeerRequest.AskNodeStatus ? nodeStatus.get() : starting());
   }
 
   /* A member need not have the right to join. Without that right, its call prevents a founding and

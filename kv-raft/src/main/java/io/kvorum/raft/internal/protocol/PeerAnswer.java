@@ -143,7 +143,7 @@ public sealed interface PeerAnswer {
    * @param facts the status as release 0.3 reads it, and the facts of a node that forms a cluster.
    *     The asker ignores names that it does not know.
    */
-  record Condition(NodeStatusProto status, Map<String, String> facts) implements PeerAnswer {
+  record NodeStatus(NodeStatusProto status, Map<String, String> facts) implements PeerAnswer {
 
     /** The name of the fact {@link #behind}. */
     public static final String BEHIND = "behind";
@@ -151,17 +151,17 @@ public sealed interface PeerAnswer {
     /** The name of the fact {@link #unfit}. */
     public static final String UNFIT = "unfit";
 
-    public Condition {
+    public NodeStatus {
       facts = Map.copyOf(facts);
     }
 
     /** With the facts that follow from the status. */
-    public Condition(NodeStatusProto status) {
+    public NodeStatus(NodeStatusProto status) {
       this(status, StatusFacts.write(status));
     }
 
     /** With the status that follows from the facts. */
-    public Condition(Map<String, String> facts) {
+    public NodeStatus(Map<String, String> facts) {
       this(StatusFacts.read(facts), facts);
     }
 

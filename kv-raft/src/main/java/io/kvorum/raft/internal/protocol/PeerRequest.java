@@ -111,9 +111,9 @@ public sealed interface PeerRequest {
 
   /**
    * Have you caught up, and are you fit to lead? Answered from memory with {@link
-   * PeerAnswer.Condition}, by versions 0.1 and 0.2 with {@link Refusal#INVALID}.
+   * PeerAnswer.NodeStatus}, by versions 0.1 and 0.2 with {@link Refusal#INVALID}.
    */
-  record AskCondition() implements Expects<PeerAnswer.Condition> {}
+  record AskNodeStatus() implements Expects<PeerAnswer.NodeStatus> {}
 
   /**
    * You lead: take this replica into the group. Answered with {@link PeerAnswer.Done} when it is a

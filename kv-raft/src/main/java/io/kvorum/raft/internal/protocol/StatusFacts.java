@@ -40,10 +40,10 @@ final class StatusFacts {
     Map<String, String> facts = new HashMap<>();
     facts.put(DISK_WAIT, Long.toString(status.getDiskWaitMillis()));
     if (status.hasBehind()) {
-      facts.put(PeerAnswer.Condition.BEHIND, status.getBehind());
+      facts.put(PeerAnswer.NodeStatus.BEHIND, status.getBehind());
     }
     if (status.hasUnfit()) {
-      facts.put(PeerAnswer.Condition.UNFIT, status.getUnfit());
+      facts.put(PeerAnswer.NodeStatus.UNFIT, status.getUnfit());
     }
     if (status.hasGroupsBehind()) {
       facts.put(GROUPS_BEHIND, status.getGroupsBehind());
@@ -85,8 +85,8 @@ final class StatusFacts {
   /** A status with a fact that cannot be read names no cluster, so its node counts as silent. */
   static NodeStatusProto read(Map<String, String> facts) {
     NodeStatusProto.Builder status = NodeStatusProto.newBuilder();
-    Optional.ofNullable(facts.get(PeerAnswer.Condition.BEHIND)).ifPresent(status::setBehind);
-    Optional.ofNullable(facts.get(PeerAnswer.Condition.UNFIT)).ifPresent(status::setUnfit);
+    Optional.ofNullable(facts.get(PeerAnswer.NodeStatus.BEHIND)).ifPresent(status::setBehind);
+    Optional.ofNullable(facts.get(PeerAnswer.NodeStatus.UNFIT)).ifPresent(status::setUnfit);
     Optional.ofNullable(facts.get(GROUPS_BEHIND)).ifPresent(status::setGroupsBehind);
     try {
       status.setDiskWaitMillis(Long.parseLong(facts.getOrDefault(DISK_WAIT, "0")));

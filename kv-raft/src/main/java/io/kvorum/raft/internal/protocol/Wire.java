@@ -105,7 +105,7 @@ public final class Wire {
       proto.setClock(true);
     } else if (request instanceof PeerRequest.AskMembers) {
       proto.setMembers(true);
-    } else if (request instanceof PeerRequest.AskCondition) {
+    } else if (request instanceof PeerRequest.AskNodeStatus) {
       proto.setCondition(true);
     } else if (request instanceof PeerRequest.AddMember add) {
       proto
@@ -171,7 +171,7 @@ public final class Wire {
       }
       case CLOCK -> new PeerRequest.Clock();
       case MEMBERS -> new PeerRequest.AskMembers();
-      case CONDITION -> new PeerRequest.AskCondition();
+      case CONDITION -> new PeerRequest.AskNodeStatus();
       case ADD_MEMBER ->
           new PeerRequest.AddMember(member, name(proto.getAddress()), millis, proto.getAsLearner());
       case REMOVE_MEMBER -> new PeerRequest.RemoveMember(member, millis);
@@ -262,9 +262,9 @@ public final class Wire {
       proto.setClock(Protos.pair(clock.epochMillis(), clock.level()));
     } else if (answer instanceof PeerAnswer.Members members) {
       proto.setMembers(members(members));
-    } else if (answer instanceof PeerAnswer.Condition condition) {
+    } else if (answer instanceof PeerAnswer.NodeStatus nodeStatus) {
       proto.setCondition(
-          ResultProto.newBuilder().setStatus(condition.status()).putAllFacts(condition.facts()));
+          ResultProto.newBuilder().setStatus(nodeStatus.status()).putAllFacts(nodeStatus.facts()));
     } else if (answer instanceof PeerAnswer.Digest digest) {
       proto.setDigest(digest.checksum());
     } else if (answer instanceof PeerAnswer.Closed closed) {
@@ -287,14 +287,14 @@ public final class Wire {
     }
   }
 
-  private static MembersProto.Builder members(PeerAnswer.Members told) {
+  private static MembersProto.Builder members(PeerAnswer.Members response) {
     MembersProto.Builder proto =
         MembersProto.newBuilder()
-            .setGroup(id(told.group()))
-            .setSelf(told.self())
-            .setLevel(told.level())
-            .setIncarnation(told.start());
-    for (GroupMember member : told.members().values()) {
+            .setGroup(id(response.group()))
+            .setSelf(response.self())
+            .setLevel(response.level())
+            .setIncarnation(response.start());
+    for (GroupMember member : response.members().values()) {
       MembersProto.Member.Builder one =
           MembersProto.Member.newBuilder()
               .setId(member.id())
@@ -337,9 +337,9 @@ public final class Wire {
       case MEMBERS -> members(proto.getMembers());
       case CONDITION ->
           proto.getCondition().hasStatus()
-              ? new PeerAnswer.Condition(
+              ? new PeerAnswer.NodeStatus(
                   proto.getCondition().getStatus(), proto.getCondition().getFactsMap())
-              : new PeerAnswer.Condition(proto.getCondition().getFactsMap());
+              : new PeerAnswer.NodeStatus(proto.getCondition().getFactsMap());
       case DIGEST -> new PeerAnswer.Digest(proto.getDigest());
       case CLOSED ->
           new PeerAnswer.Closed(proto.getClosed().getFirst(), proto.getClosed().getSecond());

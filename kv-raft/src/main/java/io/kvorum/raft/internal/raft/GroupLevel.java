@@ -156,7 +156,7 @@ public final class GroupLevel {
 
   /** Starts the polling; call once. Polling ends with the timer. */
   public void start() {
-    scheduler.later(0, this::look);
+    scheduler.later(0, this::poll);
   }
 
   /** Whether the group's log may hold the commands of this level. */
@@ -266,11 +266,11 @@ public final class GroupLevel {
   }
 
   /* One round of questions; the next begins when it has ended. */
-  private void look() {
+  private void poll() {
     if (has(FeatureLevel.NEWEST)) {
       return;
     } else if (limit instanceof Limit.Follow && has(limit.level())) {
-      scheduler.later(FOLLOW_NANOS, this::look);
+      scheduler.later(FOLLOW_NANOS, this::poll);
       return;
     }
     CompletableFuture<Void> unused =
@@ -278,7 +278,7 @@ public final class GroupLevel {
             .thenCompose(this::raiseAsAllowed)
             .handle(
                 (nothing, e) -> { // any failure is retried
-                  scheduler.later(isAllowedByAll() ? SOON_NANOS : PERIOD_NANOS, this::look);
+                  scheduler.later(isAllowedByAll() ? SOON_NANOS : PERIOD_NANOS, this::poll);
                   return null;
                 });
   }
@@ -288,9 +288,9 @@ public final class GroupLevel {
         && (limit instanceof Limit.Follow || limit.level() > reached);
   }
 
-  private CompletableFuture<?> raiseAsAllowed(SortedMap<String, Offer> told) {
-    offers = told;
-    int level = told.values().stream().map(Offer::allowed).reduce(allowed(), Math::min);
+  private CompletableFuture<?> raiseAsAllowed(SortedMap<String, Offer> reported) {
+    offers = reported;
+    int level = reported.values().stream().map(Offer::allowed).reduce(allowed(), Math::min);
     return has(level) || !leads.getAsBoolean()
         ? CompletableFuture.completedFuture(null)
         : raise.apply(level);
@@ -302,9 +302,9 @@ public final class GroupLevel {
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
             nothing -> {
-              SortedMap<String, Offer> told = new TreeMap<>();
-              asked.forEach((peer, offer) -> told.put(peer, offer.join()));
-              return told;
+              SortedMap<String, Offer> reported = new TreeMap<>();
+              asked.forEach((peer, offer) -> reported.put(peer, offer.join()));
+              return reported;
             });
   }
 
@@ -313,16 +313,16 @@ public final class GroupLevel {
         .call(peer, new PeerRequest.Clock(), scheduler, ANSWER_MILLIS)
         .thenCompose(
             response -> {
-              PeerAnswer.Clock told = response.answer().orElse(null);
-              if (told == null) {
+              PeerAnswer.Clock reported = response.answer().orElse(null);
+              if (reported == null) {
                 return CompletableFuture.completedFuture(
                     response.isInvalid()
                         ? new Offer(FeatureLevel.FIRST, FeatureLevel.FIRST)
                         : Offer.SILENT);
               }
-              return told.level() >= FeatureLevel.NEWEST
-                  ? CompletableFuture.completedFuture(new Offer(told.level(), told.level()))
-                  : withRelease(peer, told.level());
+              return reported.level() >= FeatureLevel.NEWEST
+                  ? CompletableFuture.completedFuture(new Offer(reported.level(), reported.level()))
+                  : withRelease(peer, reported.level());
             })
         .exceptionally(e -> Offer.SILENT);
   }
@@ -335,7 +335,7 @@ public final class GroupLevel {
             response ->
                 response
                     .answer()
-                    .map(told -> new Offer(allowed, told.level()))
+                    .map(reported -> new Offer(allowed, reported.level()))
                     .orElse(Offer.SILENT));
   }
 

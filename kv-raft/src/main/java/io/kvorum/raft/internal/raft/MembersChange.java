@@ -25,11 +25,11 @@ import java.util.function.LongFunction;
  * the leader refuses the change for good, and UnavailableException if it is not made in time.
  *
  * @param leader asks the replica that leads now; its future fails when none is known
- * @param condition asks a member, given by name and address, for its condition
+ * @param nodeStatus asks a member, given by name and address, for its status
  */
 public record MembersChange(
     Function<PeerRequest, CompletableFuture<PeerAnswer>> leader,
-    Function<Newcomer, CompletableFuture<PeerAnswer>> condition,
+    Function<Newcomer, CompletableFuture<PeerAnswer>> nodeStatus,
     Ticker ticker) {
 
   private static final long PAUSE_MILLIS = 50;
@@ -51,16 +51,16 @@ public record MembersChange(
         timeout);
   }
 
-  /* A member that is away, or reports no condition, is not waited for. */
+  /* A member that is away, or reports no status, is not waited for. */
   private CompletableFuture<Optional<String>> whyBehind(Newcomer member) {
     return Response.to(
-            new PeerRequest.AskCondition(),
-            CompletableFuture.completedFuture(member).thenCompose(condition))
+            new PeerRequest.AskNodeStatus(),
+            CompletableFuture.completedFuture(member).thenCompose(nodeStatus))
         .thenApply(
             response ->
                 response
                     .answer()
-                    .flatMap(told -> told.behind().or(told::groupsBehind))
+                    .flatMap(reply -> reply.behind().or(reply::groupsBehind))
                     .map(why -> member.id() + " is taken in, but " + why));
   }
 
@@ -101,11 +101,11 @@ public record MembersChange(
     try {
       while (true) {
         long left = Math.max(1, deadline.remainingMillis());
-        Optional<String> told = await(request.apply(left), left + GRACE_MILLIS);
-        if (told.isEmpty()) {
+        Optional<String> reply = await(request.apply(left), left + GRACE_MILLIS);
+        if (reply.isEmpty()) {
           return;
         }
-        why = why.isEmpty() || left >= TELLING_MILLIS ? told.get() : why;
+        why = why.isEmpty() || left >= TELLING_MILLIS ? reply.get() : why;
         if (deadline.hasPassed()) {
           throw new UnavailableException(
               "the members were not changed within "

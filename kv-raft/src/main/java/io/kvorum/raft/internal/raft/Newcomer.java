@@ -47,22 +47,22 @@ public record Newcomer(String id, String address) {
       int level,
       SortedMap<String, String> members,
       Response<PeerAnswer.Members> response) {
-    PeerAnswer.Members told = response.answer().orElse(null);
+    PeerAnswer.Members reply = response.answer().orElse(null);
     if (response.isInvalid()) {
       throw refused("runs version 0.1, which joins no group: upgrade it first");
-    } else if (told == null) {
+    } else if (reply == null) {
       throw new UnavailableException(
           "replica " + id + " does not answer at " + address + " yet: " + response.why(),
           response.failure().orElse(null));
-    } else if (!told.self().equals(id)) {
-      throw refused("is named " + told.self());
-    } else if (!told.group().equals(group)) {
+    } else if (!reply.self().equals(id)) {
+      throw refused("is named " + reply.self());
+    } else if (!reply.group().equals(group)) {
       throw refused("is of another cluster: check the name that it was given with cluster(...)");
-    } else if (Collections.disjoint(told.addresses().entrySet(), members.entrySet())) {
+    } else if (Collections.disjoint(reply.addresses().entrySet(), members.entrySet())) {
       throw refused(
           "knows no member of this group: start it on an empty directory, with join(\"host:port\"),"
               + " the address of a member");
-    } else if (told.level() < level) {
+    } else if (reply.level() < level) {
       throw refused("runs a release that is too old for this group: upgrade it first");
     }
   }

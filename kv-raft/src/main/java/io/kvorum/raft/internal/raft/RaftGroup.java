@@ -43,9 +43,9 @@ public interface RaftGroup {
    *
    * @param matchIndex the last entry that the follower is known to have
    * @param silentMillis for how long the follower has not answered
-   * @param trouble why the follower does not keep up; null while it does
+   * @param problem why the follower does not keep up; null while it does
    */
-  record Progress(long matchIndex, long silentMillis, @Nullable String trouble) {}
+  record Progress(long matchIndex, long silentMillis, @Nullable String problem) {}
 
   /** The state machine has refused a command before it reached the log; the cause says why. */
   final class CommandRefusedException extends IOException {

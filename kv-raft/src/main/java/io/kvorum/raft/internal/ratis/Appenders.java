@@ -250,8 +250,8 @@ public final class Appenders implements RpcType {
     }
 
     @Override
-    public @Nullable String trouble() {
-      return catchUp.trouble();
+    public @Nullable String problem() {
+      return catchUp.problem();
     }
 
     @Override
@@ -353,7 +353,7 @@ public final class Appenders implements RpcType {
     @Override
     public @Nullable SnapshotInfo shouldInstallSnapshot() {
       settle();
-      catchUp.look(this::isHeldBack);
+      catchUp.poll(this::isHeldBack);
       remindOfSilentNewcomer();
       boolean there = getServer().getStateMachine().getLatestSnapshot() != null;
       boolean checkpointWaits = there && !isReached() && shouldInstallSnapshot(true);

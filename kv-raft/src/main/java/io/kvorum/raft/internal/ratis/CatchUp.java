@@ -58,7 +58,7 @@ final class CatchUp implements AutoCloseable {
   private @Nullable CheckpointCopy copy;
   private long failedNanos;
   private boolean failed;
-  private volatile @Nullable String trouble;
+  private volatile @Nullable String problem;
   private long roundNanos;
   private long roundEnd;
 
@@ -79,8 +79,8 @@ final class CatchUp implements AutoCloseable {
   }
 
   /** Why the follower does not keep up; null while it does. */
-  @Nullable String trouble() {
-    return trouble;
+  @Nullable String problem() {
+    return problem;
   }
 
   /**
@@ -88,7 +88,7 @@ final class CatchUp implements AutoCloseable {
    *
    * @param isHeldBack whether it must stay a learner
    */
-  void look(BooleanSupplier isHeldBack) {
+  void poll(BooleanSupplier isHeldBack) {
     if (!follower.hasAttemptedToInstallSnapshot()
         && !isHeldBack.getAsBoolean()
         && copy == null
@@ -99,11 +99,11 @@ final class CatchUp implements AutoCloseable {
       return;
     }
     if (copy != null) {
-      lookAtCopy(copy, held);
+      pollCopy(copy, held);
     } else if (follower.getMatchIndex() >= roundEnd) {
       if (millisSince(roundNanos) < SHORT_ROUND_MILLIS) {
         LOG.info("{}: it keeps up again", follower.getName());
-        trouble = null;
+        problem = null;
         close();
         return;
       }
@@ -118,7 +118,7 @@ final class CatchUp implements AutoCloseable {
     }
   }
 
-  private void lookAtCopy(CheckpointCopy current, HeldCheckpoint sent) {
+  private void pollCopy(CheckpointCopy current, HeldCheckpoint sent) {
     long index = sent.snapshot().getIndex();
     if (!current.end().isDone()) {
       boolean answers = follower.getLastRpcResponseTime().elapsedTimeMs() < PAUSE_MILLIS;
@@ -141,7 +141,7 @@ final class CatchUp implements AutoCloseable {
         follower.setSnapshotIndex(index);
         current.close();
         copy = null;
-        trouble = "it has its copy of the data, and gets what was written meanwhile";
+        problem = "it has its copy of the data, and gets what was written meanwhile";
         beginRound();
       }
       case NOT_LEADER -> {
@@ -160,7 +160,7 @@ final class CatchUp implements AutoCloseable {
   private void giveUp(String why, @Nullable Throwable cause) {
     LOG.warn("{}: the copy of a checkpoint was broken off: {}", follower.getName(), why);
     LOG.debug("{}: broken off", follower.getName(), cause);
-    trouble = "its copy of the data was broken off: " + why + "; it is sent again";
+    problem = "its copy of the data was broken off: " + why + "; it is sent again";
     close();
     failed = true;
     failedNanos = Ticker.SYSTEM.nanos();
@@ -180,7 +180,7 @@ final class CatchUp implements AutoCloseable {
         "{}: the log does not reach it any more; it is sent the checkpoint of entry {}",
         follower.getName(),
         newest.snapshot().getIndex());
-    trouble = "the log does not reach it any more; it is sent a copy of the data";
+    problem = "the log does not reach it any more; it is sent a copy of the data";
     held = newest;
     copy =
         new CheckpointCopy(

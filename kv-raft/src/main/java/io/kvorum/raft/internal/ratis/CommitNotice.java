@@ -41,7 +41,7 @@ final class CommitNotice {
   }
 
   // guarded by this
-  private long told = -1;
+  private long announced = -1;
   private long due = -1;
   private boolean lingers;
   private long lingersUntil;
@@ -53,9 +53,9 @@ final class CommitNotice {
 
   /** The follower has answered all entries of the log, and this index is committed. */
   synchronized Step idle(long commitIndex, long now) {
-    if (commitIndex <= told) {
+    if (commitIndex <= announced) {
       return Step.NOTHING;
-    } else if (due > told) {
+    } else if (due > announced) {
       return Step.SEND; // again: Ratis drops the wish for a heartbeat while it sends a heartbeat
     } else if (atOnce > 0) {
       atOnce--;
@@ -80,8 +80,8 @@ final class CommitNotice {
     if (lingers && hasEntries) {
       misses = Math.max(0, misses - 1);
     }
-    lingers &= !hasEntries && commitIndex <= told;
-    told = Math.max(told, commitIndex);
+    lingers &= !hasEntries && commitIndex <= announced;
+    announced = Math.max(announced, commitIndex);
     expectsEntry = hasEntries;
     entriesSentAt = hasEntries ? now : entriesSentAt;
   }
@@ -94,7 +94,7 @@ final class CommitNotice {
       millis = TimeUnit.NANOSECONDS.toMillis(lingersUntil - now - 1) + 1;
     } else if (lingers) {
       lingers = false;
-      due = told + 1;
+      due = announced + 1;
       atOnce = misses;
       misses = Math.min(MOST_AT_ONCE, misses + WEIGHT_OF_MISS);
       millis = 0;

@@ -30,7 +30,7 @@ public final class Followers {
     long silentMillis();
 
     /** Why the follower does not keep up; null while it does. */
-    @Nullable String trouble();
+    @Nullable String problem();
 
     /** Has Ratis give the follower up, if it is a newcomer. */
     void abandon();

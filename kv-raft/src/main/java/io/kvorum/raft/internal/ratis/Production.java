@@ -5,9 +5,9 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.StoreOptions;
 import io.kvorum.raft.internal.node.Environment;
 import io.kvorum.raft.internal.node.GroupCalls;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.ListenAddress;
 import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.Network;
@@ -47,8 +47,8 @@ public final class Production implements Environment {
   }
 
   @Override
-  public Raft raft(Host host, Network network, Inbox inbox) {
-    return new RatisServer(host, ((GrpcNetwork) network).dialling(), inbox);
+  public Raft raft(NodeContext context, Network network, Inbox inbox) {
+    return new RatisServer(context, ((GrpcNetwork) network).dialling(), inbox);
   }
 
   @Override

@@ -46,14 +46,14 @@ public final class RaftConnections {
   }
 
   /** To be called every {@link Keepalive#PERIOD_NANOS}. */
-  public void look() {
+  public void poll() {
     Set<String> peers = new HashSet<>(followers.byReplica().keySet()); // newcomers, too
     groups.stream().filter(RatisGroup::isAlive).forEach(group -> peers.addAll(group.others()));
     lines.keySet().removeIf(line -> !peers.contains(line.peer()));
-    peers.forEach(this::lookAt);
+    peers.forEach(this::pollPeer);
   }
 
-  private void lookAt(String peer) {
+  private void pollPeer(String peer) {
     RaftPeerId id = RaftPeerId.valueOf(peer);
     List<ManagedChannel> shared = channels(services.unguarded(), id);
     for (int i = 0; i < shared.size(); i++) {

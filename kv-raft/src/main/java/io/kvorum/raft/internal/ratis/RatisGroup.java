@@ -340,7 +340,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
     return followers
         .find(group(), follower)
         .filter(found -> isElected())
-        .map(found -> new Progress(found.matchIndex(), found.silentMillis(), found.trouble()));
+        .map(found -> new Progress(found.matchIndex(), found.silentMillis(), found.problem()));
   }
 
   @Override

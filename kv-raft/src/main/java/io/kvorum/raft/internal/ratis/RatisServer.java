@@ -2,10 +2,10 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.node.Environment;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.HostedGroup;
 import io.kvorum.raft.internal.node.ListenAddress;
 import io.kvorum.raft.internal.node.Member;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
@@ -41,7 +41,7 @@ final class RatisServer implements Environment.Raft {
 
   private static final Duration MAX_APPEND_WAIT = Duration.ofSeconds(30);
 
-  private final Host node;
+  private final NodeContext node;
   private final Dialling dialling;
   private final Environment.Inbox inbox;
   private final PortGuard guard;
@@ -57,7 +57,7 @@ final class RatisServer implements Environment.Raft {
 
   private record Built(RaftServer server, ServerProperties properties) {}
 
-  RatisServer(Host node, Dialling dialling, Environment.Inbox inbox) {
+  RatisServer(NodeContext node, Dialling dialling, Environment.Inbox inbox) {
     this.node = node;
     this.dialling = dialling;
     this.inbox = inbox;
@@ -68,12 +68,13 @@ final class RatisServer implements Environment.Raft {
   }
 
   @Override
-  public RatisGroup add(Host host, HostedGroup group) throws IOException {
-    NodeSettings settings = host.settings();
+  public RatisGroup add(NodeContext context, HostedGroup group) throws IOException {
+    NodeSettings settings = context.settings();
     RaftGroupId id = RaftGroupId.valueOf(NodeSettings.idOf(settings.cluster()));
     RaftGroup members =
         RaftGroup.valueOf(id, settings.members().stream().map(RatisServer::peer).toList());
-    RaftProperties properties = RaftSettings.of(settings, host.memory(), host.directory().raft());
+    RaftProperties properties =
+        RaftSettings.of(settings, context.memory(), context.directory().raft());
     hosted.put(id.getUuid(), group);
     appends.add(id, group.stateMachine()::beforePart);
     boolean isFirst = built == null;
@@ -169,7 +170,7 @@ final class RatisServer implements Environment.Raft {
     node.scheduler()
         .every(
             Keepalive.PERIOD_NANOS,
-            new RaftConnections(services(), groups.values(), followers)::look);
+            new RaftConnections(services(), groups.values(), followers)::poll);
   }
 
   @Override

@@ -26,7 +26,7 @@ final class Probes extends OpenCalls.Call {
    * The timeout of the first probes: some round trips on a good network, and little beside a call's
    * deadline.
    */
-  private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Round round;
   private final Peers peers;
@@ -59,7 +59,7 @@ final class Probes extends OpenCalls.Call {
   void begin(OpenCalls<Probes> patient) {
     first.forEach(this::ask);
     if (!round.verdict().isDone()) {
-      patient.add(this, PATIENCE_NANOS);
+      patient.add(this, TIMEOUT_NANOS);
       CompletableFuture<?> unused =
           round.verdict().whenComplete((ended, e) -> patient.remove(this));
     }

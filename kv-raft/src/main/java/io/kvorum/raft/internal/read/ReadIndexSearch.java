@@ -25,7 +25,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
     @Nullable CompletableFuture<Long> ask();
 
     /** The first part of the error message when no leader gave an index in time. */
-    String cause(String lastTrouble);
+    String cause(String lastError);
   }
 
   private final Oracle oracle;
@@ -33,7 +33,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
   private final Deadline deadline;
   private final OpenCalls<ReadIndexSearch> open;
   private final CompletableFuture<Long> result = new CompletableFuture<>();
-  private volatile String lastTrouble = "the leader did not answer";
+  private volatile String lastError = "the leader did not answer";
 
   // of the attempt under way
   private int retries;
@@ -91,7 +91,7 @@ final class ReadIndexSearch extends OpenCalls.Call {
   }
 
   private void tryLater(String why) {
-    lastTrouble = why;
+    lastError = why;
     scheduler.later(
         Math.min(scheduler.backoffNanos(BACKOFF, retries++), deadline.remainingNanos()),
         this::attempt);
@@ -101,7 +101,6 @@ final class ReadIndexSearch extends OpenCalls.Call {
   protected void expire() {
     fail(
         new UnavailableException(
-            oracle.cause(lastTrouble) + "; no leader confirmed the read before its deadline",
-            null));
+            oracle.cause(lastError) + "; no leader confirmed the read before its deadline", null));
   }
 }

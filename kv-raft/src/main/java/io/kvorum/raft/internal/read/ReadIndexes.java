@@ -196,8 +196,8 @@ public final class ReadIndexes {
     }
 
     @Override
-    public String cause(String lastTrouble) {
-      return Absence.of(server.voters(), peers.unreachable()).orElse(lastTrouble);
+    public String cause(String lastError) {
+      return Absence.of(server.voters(), peers.unreachable()).orElse(lastError);
     }
   }
 }

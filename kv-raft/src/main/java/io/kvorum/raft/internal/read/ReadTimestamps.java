@@ -117,14 +117,14 @@ public final class ReadTimestamps implements TimestampSource {
   }
 
   private <T> CompletableFuture<T> within(
-      Deadline deadline, CompletableFuture<T> future, Supplier<String> trouble) {
+      Deadline deadline, CompletableFuture<T> future, Supplier<String> problem) {
     if (future.isDone()) {
       return future;
     }
     Future<?> alarm =
         scheduler.after(
             deadline.remainingNanos(),
-            () -> future.completeExceptionally(new UnavailableException(trouble.get(), null)));
+            () -> future.completeExceptionally(new UnavailableException(problem.get(), null)));
     if (alarm == null) {
       future.completeExceptionally(closed.get());
     } else {

@@ -15,8 +15,8 @@ import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Backoff;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.Collections;
 import java.util.HashSet;
@@ -51,9 +51,9 @@ final class Failover {
   private final LeaderCache leaderCache;
   private final Peers links;
   private final Scheduler scheduler;
-  private final Serving serving;
+  private final Lifecycle lifecycle;
   private final Supplier<Optional<KvException>> denial;
-  private final ToldRoutes routes = new ToldRoutes();
+  private final ReportedRoutes routes = new ReportedRoutes();
   private final AtomicLong reached = new AtomicLong();
   private final AtomicInteger newLeaders = new AtomicInteger();
   private final Set<Search> open = Collections.synchronizedSet(new LinkedHashSet<>());
@@ -62,20 +62,20 @@ final class Failover {
    * Creates the failover of one group.
    *
    * @param links ask a replica of the group
-   * @param serving whether this process takes calls
+   * @param lifecycle whether this process takes calls
    * @param denial see {@link RemoteGroup#denial}
    */
   Failover(
       LeaderCache leaderCache,
       Peers links,
       Scheduler scheduler,
-      Serving serving,
+      Lifecycle lifecycle,
       Supplier<Optional<KvException>> denial) {
     this.denial = denial;
     this.leaderCache = leaderCache;
     this.links = links;
     this.scheduler = scheduler;
-    this.serving = serving;
+    this.lifecycle = lifecycle;
     leaderCache.onNewLeader(
         () -> {
           newLeaders.incrementAndGet();
@@ -87,13 +87,13 @@ final class Failover {
     return leaderCache;
   }
 
-  ToldRoutes routes() {
+  ReportedRoutes routes() {
     return routes;
   }
 
   /** Throws if this process takes no calls any more, or the nodes refuse them all. */
   void checkServing() {
-    serving.checkQuietly();
+    lifecycle.checkQuietly();
     Optional<KvException> why = denial.get();
     if (why.isPresent()) {
       throw why.get();
@@ -140,11 +140,11 @@ final class Failover {
    * @param call builds the call for a member that has the given milliseconds to answer
    */
   CompletableFuture<Answered> ask(LongFunction<CallProto> call, Deadline deadline) {
-    serving.check();
+    lifecycle.check();
     Search search = new Search(call, deadline);
     open.add(search);
     CompletableFuture<Answered> unused =
-        search.end.whenComplete((told, error) -> open.remove(search));
+        search.end.whenComplete((reply, error) -> open.remove(search));
     search.next();
     return search.end;
   }
@@ -153,7 +153,7 @@ final class Failover {
    * Ends the calls under way, once this process takes no more calls: their timers may never run.
    */
   void close() {
-    List.copyOf(open).forEach(search -> search.end.completeExceptionally(serving.refusal()));
+    List.copyOf(open).forEach(search -> search.end.completeExceptionally(lifecycle.refusal()));
   }
 
   /** Makes a call that only this member can answer, once. */
@@ -179,8 +179,8 @@ final class Failover {
     private final LongFunction<CallProto> call;
     private final Deadline deadline;
     private final Set<String> asked = new HashSet<>(); // since all were
-    private String trouble = "no time was left";
-    private @Nullable Throwable troubleCause;
+    private String problem = "no time was left";
+    private @Nullable Throwable errorCause;
     private int retries;
     private int leadersSeen;
     private volatile @Nullable Attempt attempt;
@@ -210,9 +210,9 @@ final class Failover {
           ask(member.get());
         } else {
           again(
-              new Absence(leaderCache.troubles(), false)
+              new Absence(leaderCache.errors(), false)
                   .orElse("no node is known that has the group"),
-              troubleCause);
+              errorCause);
         }
       } catch (RuntimeException e) {
         end.completeExceptionally(e);
@@ -267,8 +267,8 @@ final class Failover {
     }
 
     private void again(String why, @Nullable Throwable cause) {
-      trouble = why;
-      troubleCause = cause;
+      problem = why;
+      errorCause = cause;
       if (!scheduler.retry(BACKOFF, retries++, deadline, this::next)) {
         giveUp();
       }
@@ -276,7 +276,7 @@ final class Failover {
 
     private void giveUp() {
       end.completeExceptionally(
-          new UnavailableException("the group could not be asked: " + trouble, troubleCause));
+          new UnavailableException("the group could not be asked: " + problem, errorCause));
     }
   }
 }

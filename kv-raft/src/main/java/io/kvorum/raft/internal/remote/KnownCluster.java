@@ -75,19 +75,19 @@ public final class KnownCluster {
    */
   public synchronized void accept(Map<String, String> report, long askedNanos) {
     String cluster = report.getOrDefault("cluster", "");
-    String told = report.getOrDefault("history", "none");
+    String reported = report.getOrDefault("history", "none");
     String longest = report.get("max_value_bytes"); // release 0.2 sends neither this nor its clock
     UUID own = history;
     if (!cluster.equals(name)) {
       throw refusal("it is of cluster " + cluster + ", not of " + name);
-    } else if (own != null && !told.equals(own.toString())) {
+    } else if (own != null && !reported.equals(own.toString())) {
       throw refusal("it has another history than this client has used, or none yet");
     } else if (longest != null
         && valueBytes > Math.max(Integer.parseInt(longest), StoreOptions.DEFAULT_MAX_VALUE_BYTES)) {
       // The node's port would end the connection at such a value.
       throw refusal("its maxValueBytes is " + longest + ", that of this client " + valueBytes);
     }
-    history = told.equals("none") ? null : UUID.fromString(told);
+    history = reported.equals("none") ? null : UUID.fromString(reported);
     String time = report.get("clock");
     long took = scheduler.nanos() - askedNanos;
     Reading before = clock;
@@ -108,10 +108,10 @@ public final class KnownCluster {
    * Keeps the history of the cluster that the client has met. If that cluster never had an id, a
    * random id stands for it, so that the nodes of the new history refuse the client's calls.
    */
-  private synchronized void choose(Meeting meeting, String told, Lineage lineage) {
+  private synchronized void choose(Meeting meeting, String reported, Lineage lineage) {
     if (history != null) {
       return;
-    } else if (lineage.current().filter(last -> last.id().toString().equals(told)).isEmpty()) {
+    } else if (lineage.current().filter(last -> last.id().toString().equals(reported)).isEmpty()) {
       throw refusal("it has not caught up with its history yet");
     }
     history =
@@ -141,15 +141,15 @@ public final class KnownCluster {
   }
 
   /* Only the lineage tells whether a history continues a cluster that had none. */
-  private CompletableFuture<?> chooseHistory(Peers peers, String node, String told) {
+  private CompletableFuture<?> chooseHistory(Peers peers, String node, String reported) {
     Meeting meeting = met;
-    if (meeting == null || history != null || told.equals("none")) {
-      return CompletableFuture.completedFuture(told);
+    if (meeting == null || history != null || reported.equals("none")) {
+      return CompletableFuture.completedFuture(reported);
     }
     ReadProto.Builder record = Protos.applied(0).setKey(Protos.bytes(Lineage.recordKey()));
     return ask(peers, node, CallProto.newBuilder().setRecord(record).build())
         .thenApply(found -> found.getEntriesList().stream().findAny().map(Protos::value))
-        .thenAccept(bytes -> choose(meeting, told, Lineage.decode(bytes.orElse(null))));
+        .thenAccept(bytes -> choose(meeting, reported, Lineage.decode(bytes.orElse(null))));
   }
 
   private static CompletableFuture<ResultProto> ask(Peers peers, String node, CallProto call) {

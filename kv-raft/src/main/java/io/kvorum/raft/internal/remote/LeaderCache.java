@@ -69,7 +69,7 @@ public final class LeaderCache {
   /**
    * The members as a node has reported them, and the name or address by which that node was asked.
    */
-  public record Told(String node, PeerAnswer.Members view) {
+  public record MembersReply(String node, PeerAnswer.Members view) {
 
     /** Whether that node leads. */
     public boolean isOfLeader() {
@@ -83,9 +83,9 @@ public final class LeaderCache {
   private final Supplier<Set<String>> nodes;
   private final @Nullable String contact;
   private final Ticker ticker;
-  private final Map<String, CompletableFuture<Optional<Told>>> unanswered =
+  private final Map<String, CompletableFuture<Optional<MembersReply>>> unanswered =
       new ConcurrentHashMap<>();
-  private final SortedMap<String, String> troubles = new ConcurrentSkipListMap<>();
+  private final SortedMap<String, String> errors = new ConcurrentSkipListMap<>();
   private final AtomicLong polledNanos;
   private final AtomicInteger next = new AtomicInteger();
   private final AtomicInteger owed = new AtomicInteger(); // answers of leaders
@@ -184,12 +184,12 @@ public final class LeaderCache {
 
   /** The leader, if it has answered the last question for the members; sends no request. */
   Optional<String> answeringLeader() {
-    return Optional.ofNullable(known.leader()).filter(leader -> !troubles.containsKey(leader));
+    return Optional.ofNullable(known.leader()).filter(leader -> !errors.containsKey(leader));
   }
 
   /** The nodes whose last answer was missing or of no use, each with the reason. */
-  public SortedMap<String, String> troubles() {
-    return new TreeMap<>(troubles);
+  public SortedMap<String, String> errors() {
+    return new TreeMap<>(errors);
   }
 
   /**
@@ -197,14 +197,14 @@ public final class LeaderCache {
    * node can be used.
    */
   Optional<KvException> denial() {
-    if (troubles.isEmpty()) {
+    if (errors.isEmpty()) {
       return Optional.empty();
     }
-    return troubleWith(NO_RIGHT)
+    return errorWith(NO_RIGHT)
         .<KvException>map(why -> new UnavailableException(why, null))
         .or(
             () ->
-                troubleWith(PeerLinks.OTHER_HISTORY)
+                errorWith(PeerLinks.OTHER_HISTORY)
                     .map(
                         why ->
                             new StoreFailedException(
@@ -213,12 +213,12 @@ public final class LeaderCache {
                                 null)));
   }
 
-  private Optional<String> troubleWith(String words) {
-    return troubles.entrySet().stream()
-        .filter(trouble -> trouble.getValue().contains(words))
-        .map(trouble -> trouble.getKey() + ": " + trouble.getValue())
+  private Optional<String> errorWith(String words) {
+    return errors.entrySet().stream()
+        .filter(problem -> problem.getValue().contains(words))
+        .map(problem -> problem.getKey() + ": " + problem.getValue())
         .findFirst()
-        .filter(why -> troubles.keySet().containsAll(nodes.get()));
+        .filter(why -> errors.keySet().containsAll(nodes.get()));
   }
 
   boolean isContact(String member) {
@@ -258,29 +258,32 @@ public final class LeaderCache {
   /**
    * Asks all nodes now. Completes with the first node, in their order, that reports the members.
    */
-  public CompletableFuture<Optional<Told>> askFirst() {
+  public CompletableFuture<Optional<MembersReply>> askFirst() {
     Set<String> all = nodes.get();
-    troubles.keySet().retainAll(all);
-    CompletableFuture<Optional<Told>> first = CompletableFuture.completedFuture(Optional.empty());
+    errors.keySet().retainAll(all);
+    CompletableFuture<Optional<MembersReply>> first =
+        CompletableFuture.completedFuture(Optional.empty());
     for (String node : all) {
-      CompletableFuture<Optional<Told>> answer = ask(node);
+      CompletableFuture<Optional<MembersReply>> answer = ask(node);
       first =
           first.thenCompose(
-              told -> told.isPresent() ? CompletableFuture.completedFuture(told) : answer);
+              reply -> reply.isPresent() ? CompletableFuture.completedFuture(reply) : answer);
     }
     return first;
   }
 
   /** Asks the members that a node has named. Completes with the leader; empty if none leads. */
-  public CompletableFuture<Optional<Told>> askLeader(PeerAnswer.Members named) {
-    CompletableFuture<Optional<Told>> leader = new CompletableFuture<>();
+  public CompletableFuture<Optional<MembersReply>> askLeader(PeerAnswer.Members named) {
+    CompletableFuture<Optional<MembersReply>> leader = new CompletableFuture<>();
     List<CompletableFuture<Boolean>> answers = new ArrayList<>();
     for (GroupMember member : named.members().values()) {
       answers.add(
           ask(member.address())
-              .thenApply(told -> told.filter(one -> one.view().group().equals(named.group())))
+              .thenApply(reply -> reply.filter(one -> one.view().group().equals(named.group())))
               .thenApply(
-                  told -> told.filter(Told::isOfLeader).isPresent() && leader.complete(told)));
+                  reply ->
+                      reply.filter(MembersReply::isOfLeader).isPresent()
+                          && leader.complete(reply)));
     }
     CompletableFuture<Boolean> unused =
         CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
@@ -329,20 +332,20 @@ public final class LeaderCache {
    */
   private void poll(boolean isLeaderLate) {
     Set<String> all = nodes.get();
-    troubles.keySet().retainAll(all);
+    errors.keySet().retainAll(all);
     for (String node :
         answeringLeader()
             .filter(leader -> !isLeaderLate && all.contains(leader))
             .map(Set::of)
             .orElse(all)) {
-      CompletableFuture<Optional<Told>> unused = ask(node);
+      CompletableFuture<Optional<MembersReply>> unused = ask(node);
     }
   }
 
   /* The open question, or a new one. Bounded; never fails. */
-  private CompletableFuture<Optional<Told>> ask(String node) {
-    CompletableFuture<Optional<Told>> end = new CompletableFuture<>();
-    CompletableFuture<Optional<Told>> earlier = unanswered.putIfAbsent(node, end);
+  private CompletableFuture<Optional<MembersReply>> ask(String node) {
+    CompletableFuture<Optional<MembersReply>> end = new CompletableFuture<>();
+    CompletableFuture<Optional<MembersReply>> earlier = unanswered.putIfAbsent(node, end);
     if (earlier != null) {
       return earlier;
     }
@@ -355,24 +358,24 @@ public final class LeaderCache {
         Response.to(request, ticker.orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS))
             .thenApply(
                 response -> {
-                  Optional<Told> told = answered(node, response);
+                  Optional<MembersReply> reply = answered(node, response);
                   unanswered.remove(node);
-                  return end.complete(told);
+                  return end.complete(reply);
                 });
     return end;
   }
 
-  private Optional<Told> answered(String node, Response<PeerAnswer.Members> response) {
+  private Optional<MembersReply> answered(String node, Response<PeerAnswer.Members> response) {
     PeerAnswer.Members view = response.answer().orElse(null);
     if (view != null && (group == null || view.group().equals(group))) {
-      Told told = new Told(node, view);
-      troubles.remove(node);
-      if (learn(view, told.isOfLeader())) {
+      MembersReply reply = new MembersReply(node, view);
+      errors.remove(node);
+      if (learn(view, reply.isOfLeader())) {
         listeners.forEach(Runnable::run);
       }
-      return Optional.of(told);
+      return Optional.of(reply);
     } else if (response.failure().orElse(null) instanceof TimeoutException) {
-      troubles.put(node, NO_ANSWER); // a leader may be that busy
+      errors.put(node, NO_ANSWER); // a leader may be that busy
     } else {
       String why =
           view != null
@@ -380,7 +383,7 @@ public final class LeaderCache {
               : response.refusal().isPresent()
                   ? response.why()
                   : response.why().replace(node + " could not be reached: ", "");
-      troubles.put(node, why);
+      errors.put(node, why);
       depose(node);
     }
     return Optional.empty();
@@ -388,18 +391,18 @@ public final class LeaderCache {
 
   /* The leader's answer counts. Another member may be behind: its answer only shows where to look
    * for a leader. True if the leader is new. */
-  private synchronized boolean learn(PeerAnswer.Members told, boolean leads) {
+  private synchronized boolean learn(PeerAnswer.Members reply, boolean leads) {
     SortedMap<String, String> members = new TreeMap<>();
-    told.members().forEach((id, member) -> members.put(id, member.address()));
+    reply.members().forEach((id, member) -> members.put(id, member.address()));
     if (leads) {
-      known = new Known(members, Set.copyOf(told.addresses().keySet()), told.self());
-    } else if (known.leader() == null || told.self().equals(known.leader())) {
+      known = new Known(members, Set.copyOf(reply.addresses().keySet()), reply.self());
+    } else if (known.leader() == null || reply.self().equals(known.leader())) {
       SortedMap<String, String> all = new TreeMap<>(known.members());
       all.putAll(members);
       known = new Known(all, known.voters(), null);
     }
-    boolean isNew = leads && !told.self().equals(lastLeader);
-    lastLeader = isNew ? told.self() : lastLeader;
+    boolean isNew = leads && !reply.self().equals(lastLeader);
+    lastLeader = isNew ? reply.self() : lastLeader;
     return isNew;
   }
 }

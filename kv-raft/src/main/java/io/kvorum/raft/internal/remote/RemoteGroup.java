@@ -40,8 +40,8 @@ import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.submit.LeaderRoute;
 import io.kvorum.raft.internal.submit.ReserveGate;
@@ -82,7 +82,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   private final LeaderCache leaderCache;
   private final @Nullable KnownCluster cluster;
   private final Supplier<Optional<KvException>> denial;
-  private final Serving serving;
+  private final Lifecycle lifecycle;
   private final Failover members;
   private final RemoteFeed feed;
   private final RemoteStore store;
@@ -129,8 +129,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
     this.links = context.links().inGroup(address, this::addresses);
     this.leaderCache =
         new LeaderCache(group, this::askMembers, this::nodes, context.contact(), scheduler);
-    this.serving = new Serving(context.id(), context.blobs().activity());
-    this.members = new Failover(leaderCache, this::askMember, scheduler, serving, denial);
+    this.lifecycle = new Lifecycle(context.id(), context.blobs().activity());
+    this.members = new Failover(leaderCache, this::askMember, scheduler, lifecycle, denial);
     this.feed = new RemoteFeed(members);
     this.store = new RemoteStore(members, READ);
     this.submitter =
@@ -149,7 +149,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             level,
             () -> Math.max(LogTime.ofMillis(millis()), members.reached()),
             limits,
-            serving,
+            lifecycle,
             new BlobReplicator(
                 context.id(),
                 context.blobs(),
@@ -164,7 +164,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
             context.scheduler());
     this.reads = reads(Scope.GROUP, (options, deadline) -> {});
     this.outcomes =
-        new GroupOutcomes(store::until, submitter, reads.timestamps(), context.threads(), serving);
+        new GroupOutcomes(
+            store::until, submitter, reads.timestamps(), context.threads(), lifecycle);
     this.commitsOfStore = CommitSource.of(store);
     CompletableFuture<Boolean>
         unused = // asks, so that the first write knows it, or meets the error
@@ -248,7 +249,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   }
 
   /** The members' reports on the routes, if this is the first group. */
-  public ToldRoutes routes() {
+  public ReportedRoutes routes() {
     return members.routes();
   }
 
@@ -259,7 +260,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /** The nodes that could not be used when they were last asked. */
   public Absence absence() {
-    return new Absence(leaderCache.troubles(), false);
+    return new Absence(leaderCache.errors(), false);
   }
 
   /** Why the nodes refuse every call of this process; empty unless the nodes have said so. */
@@ -268,8 +269,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   }
 
   /** Has the connections follow members that have moved; to be called every now and then. */
-  public void look() {
-    links.look();
+  public void poll() {
+    links.poll();
   }
 
   /** The way of writes to the leader. */
@@ -342,7 +343,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
    */
   public GroupReads reads(Scope scope, BiConsumer<ReadOptions, Deadline> before) {
     return new RemoteReads(
-        store, large, new RemoteTimestamps(members, scope, before), context, serving);
+        store, large, new RemoteTimestamps(members, scope, before), context, lifecycle);
   }
 
   @Override
@@ -474,14 +475,14 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   @Override
   public SortedMap<String, GroupMember> members() {
-    return told(new PeerRequest.AskMembers(), scheduler.deadline(READ))
+    return awaitResponse(new PeerRequest.AskMembers(), scheduler.deadline(READ))
         .answer()
         .map(PeerAnswer.Members::members)
         .orElseGet(TreeMap::new);
   }
 
   /* The leader's answer to a request. */
-  private <A extends PeerAnswer> Response<A> told(
+  private <A extends PeerAnswer> Response<A> awaitResponse(
       PeerRequest.Expects<A> request, Deadline deadline) {
     String leader =
         leaderCache
@@ -514,8 +515,8 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
   }
 
   @Override
-  public Serving serving() {
-    return serving;
+  public Lifecycle lifecycle() {
+    return lifecycle;
   }
 
   @Override
@@ -525,7 +526,7 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /** The checkpoints and the log of the group, for one backup. */
   public Archivable log() {
-    return new RemoteLog(context.id(), this::currentMember, serving::isClosing, scheduler);
+    return new RemoteLog(context.id(), this::currentMember, lifecycle::isClosing, scheduler);
   }
 
   /* A member that has just caught up with the group. */
@@ -544,15 +545,15 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
   /** Ends the sessions of its writes, which would otherwise expire. Bounded. */
   public void endSessions() {
-    submitter.sessions().close(serving::refusal, SESSIONS_END);
+    submitter.sessions().close(lifecycle::refusal, SESSIONS_END);
   }
 
   /** Ends the pending calls. */
   @Override
   public void close() {
-    if (serving.close()) {
-      submitter.stop(serving::refusal);
-      feed.close(serving::refusal);
+    if (lifecycle.close()) {
+      submitter.stop(lifecycle::refusal);
+      feed.close(lifecycle::refusal);
       members.close();
       links.close();
     }

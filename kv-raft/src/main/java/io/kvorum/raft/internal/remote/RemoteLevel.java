@@ -48,7 +48,7 @@ final class RemoteLevel implements GroupLevel.Stored {
   private CompletableFuture<Integer> ask(Deadline deadline) {
     return members
         .ask(millis -> REPORT, deadline)
-        .thenApply(told -> Integer.parseInt(told.result().getFactsOrThrow("feature_level")))
+        .thenApply(response -> Integer.parseInt(response.result().getFactsOrThrow("feature_level")))
         .thenApply(level -> known.accumulateAndGet(level, Math::max));
   }
 }

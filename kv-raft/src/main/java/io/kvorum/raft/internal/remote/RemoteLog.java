@@ -87,9 +87,9 @@ final class RemoteLog implements LogSource, Archivable {
   }
 
   /* A recovery or a restore begins another log, which must not continue the archived log. */
-  private Lineage sameHistory(ResultProto told) {
+  private Lineage sameHistory(ResultProto response) {
     Lineage before = known;
-    Lineage now = Lineage.decode(told.getContent().toByteArray());
+    Lineage now = Lineage.decode(response.getContent().toByteArray());
     known = now;
     if (before != null && !before.histories().isEmpty() && !before.equals(now)) {
       throw new UnavailableException("the group has been recovered or restored", null);
@@ -115,11 +115,11 @@ final class RemoteLog implements LogSource, Archivable {
   /* A member that is cut off from its group would answer for ever, and never get further. */
   @Override
   public Commit applied() {
-    ResultProto told = askLog(NO_ENTRIES);
-    if (!told.getMore()) {
+    ResultProto response = askLog(NO_ENTRIES);
+    if (!response.getMore()) {
       member = null;
     }
-    return new Commit(told.getTimestamp(), position(told.getPosition()));
+    return new Commit(response.getTimestamp(), position(response.getPosition()));
   }
 
   private static LogPosition position(PairProto pair) {
@@ -140,12 +140,12 @@ final class RemoteLog implements LogSource, Archivable {
   public LogReplay.@Nullable Entry entry(long index) {
     if (page.isEmpty() || page.element().getPosition().getSecond() != index) {
       page.clear();
-      ResultProto told = askLog(index);
-      Lineage unused = sameHistory(told);
-      if (told.getPosition().getSecond() < index) {
+      ResultProto response = askLog(index);
+      Lineage unused = sameHistory(response);
+      if (response.getPosition().getSecond() < index) {
         throw new UnavailableException("the replica has not caught up with the kept commits", null);
       }
-      page.addAll(told.getLogList());
+      page.addAll(response.getLogList());
     }
     LoggedProto next = page.poll();
     return next == null
@@ -155,8 +155,8 @@ final class RemoteLog implements LogSource, Archivable {
   }
 
   @Override
-  public InputStream open(Blob part) {
-    return ask(member(), ArchiveProto.newBuilder().setBlob(Protos.bytes(part.encode())))
+  public InputStream open(Blob blob) {
+    return ask(member(), ArchiveProto.newBuilder().setBlob(Protos.bytes(blob.encode())))
         .getContent()
         .newInput();
   }

@@ -14,7 +14,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.runtime.Deadline;
-import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Waiting;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,8 +33,8 @@ final class RemoteReads extends GroupReads {
       LargeReads large,
       RemoteTimestamps timestamps,
       ClientContext context,
-      Serving serving) {
-    super(store::until, large, timestamps, context.threads().readers(), serving);
+      Lifecycle lifecycle) {
+    super(store::until, large, timestamps, context.threads().readers(), lifecycle);
     this.members = timestamps.members();
     this.timestamps = timestamps;
     this.marksLeased = context.marksLeased();

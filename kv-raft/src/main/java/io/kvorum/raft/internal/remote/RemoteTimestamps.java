@@ -60,7 +60,7 @@ record RemoteTimestamps(Failover members, Scope scope, BiConsumer<ReadOptions, D
   private CompletableFuture<Long> ask(ReadProto.Builder read, Deadline deadline) {
     return members
         .read(CallProto.Builder::setTimestamp, read, deadline)
-        .thenApply(told -> told.result().getTimestamp())
+        .thenApply(response -> response.result().getTimestamp())
         .thenApply(ts -> scope == Scope.ALL_SHARDS ? ts : (Long) members.reached(ts));
   }
 }

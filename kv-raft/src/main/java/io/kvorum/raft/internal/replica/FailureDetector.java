@@ -38,7 +38,7 @@ final class FailureDetector {
   private final Scheduler scheduler;
   private final long periodNanos;
   private final long electionNanos;
-  private final long patienceNanos;
+  private final long timeoutNanos;
 
   /* Peers that could not be connected to. Raft's own connections to them may wait for long. */
   private final Set<String> lost = ConcurrentHashMap.newKeySet();
@@ -59,25 +59,25 @@ final class FailureDetector {
     this.ledNanos = scheduler.nanos();
     this.periodNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMinMillis());
     this.electionNanos = TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis());
-    this.patienceNanos = 3 * electionNanos;
+    this.timeoutNanos = 3 * electionNanos;
   }
 
   /** Starts the polling; call once. Polling ends with the timer. */
   void start() {
-    scheduler.later(periodNanos, this::look);
+    scheduler.later(periodNanos, this::poll);
   }
 
-  private synchronized void look() {
+  private synchronized void poll() {
     try {
-      links.look();
-      tell(trouble());
+      links.poll();
+      tell(problem());
     } finally {
-      scheduler.later(server.leader().isEmpty() ? periodNanos / 2 : periodNanos, this::look);
+      scheduler.later(server.leader().isEmpty() ? periodNanos / 2 : periodNanos, this::poll);
     }
   }
 
   /* The problem to log now; empty while all is well, or not known to be otherwise. */
-  private String trouble() {
+  private String problem() {
     long now = scheduler.nanos();
     if (server.leader().isEmpty()) {
       Set<String> others = new TreeSet<>(server.voters().current());
@@ -85,7 +85,7 @@ final class FailureDetector {
       if (now - ledNanos > electionNanos) { // else it is an election as there are many
         others.forEach(this::call);
       }
-      return now - ledNanos < patienceNanos ? said : withoutLeader(now - ledNanos);
+      return now - ledNanos < timeoutNanos ? said : withoutLeader(now - ledNanos);
     }
     ledNanos = now;
     if (!server.isElected()) {
@@ -96,8 +96,8 @@ final class FailureDetector {
       ledTerm = term;
       leadsNanos = now;
     }
-    Set<String> silent = server.silentSince(TimeUnit.NANOSECONDS.toMillis(patienceNanos));
-    if (silent.isEmpty() && now - leadsNanos < patienceNanos) {
+    Set<String> silent = server.silentSince(TimeUnit.NANOSECONDS.toMillis(timeoutNanos));
+    if (silent.isEmpty() && now - leadsNanos < timeoutNanos) {
       return said; // it has not missed any follower yet
     }
     silent.forEach(this::call); // only a request can show why a peer is away
@@ -112,7 +112,7 @@ final class FailureDetector {
       return absence.toString();
     }
     // The peers can be reached, so they will agree on a leader; and if not, there is more to it.
-    return nanos < 4 * patienceNanos
+    return nanos < 4 * timeoutNanos
         ? said
         : absence.orElse("no leader is elected, though a majority of the replicas can be reached");
   }
@@ -136,16 +136,16 @@ final class FailureDetector {
    * Logs only a problem on which two polls agree, and no more than a line in some seconds: a peer
    * that goes away gives more than one reason at first, and an overloaded peer comes and goes.
    */
-  private void tell(String trouble) {
-    boolean same = trouble.equals(seen);
-    seen = trouble;
+  private void tell(String problem) {
+    boolean same = problem.equals(seen);
+    seen = problem;
     long now = scheduler.nanos();
-    long quiet = trouble.equals(said) ? REPEAT_NANOS : GAP_NANOS;
-    boolean old = saidAsLeader && !server.isElected() && trouble.equals(said);
-    if (!same || old || (said.isEmpty() ? trouble.isEmpty() : now - saidNanos < quiet)) {
+    long quiet = problem.equals(said) ? REPEAT_NANOS : GAP_NANOS;
+    boolean old = saidAsLeader && !server.isElected() && problem.equals(said);
+    if (!same || old || (said.isEmpty() ? problem.isEmpty() : now - saidNanos < quiet)) {
       return;
     }
-    if (trouble.isEmpty()) {
+    if (problem.isEmpty()) {
       Optional<String> leader = server.leader();
       if (leader.isEmpty()) {
         return; // it was lost since this poll began
@@ -157,10 +157,10 @@ final class FailureDetector {
           server.self(),
           server.isElected() ? "all is well again" : "there is a leader again, " + leader.get());
     } else {
-      LOG.warn("{}: {}", server.self(), trouble);
+      LOG.warn("{}: {}", server.self(), problem);
     }
-    said = trouble;
-    saidAsLeader = !trouble.isEmpty() && server.isElected();
+    said = problem;
+    saidAsLeader = !problem.isEmpty() && server.isElected();
     saidNanos = now;
   }
 }

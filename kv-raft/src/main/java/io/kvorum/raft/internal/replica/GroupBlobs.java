@@ -11,7 +11,7 @@ import io.kvorum.raft.internal.blob.BlobSource;
 import io.kvorum.raft.internal.blob.BlobUser;
 import io.kvorum.raft.internal.blob.KeyList;
 import io.kvorum.raft.internal.health.CaughtUp;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.read.AppliedWaiters;
@@ -25,13 +25,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** The blobs that the store of one group refers to. Thread-safe. */
-final class GroupBlobs implements BlobUser, CaughtUp.Parts {
+final class GroupBlobs implements BlobUser, CaughtUp.Blobs {
 
   private final CheckpointableStore store;
   private final AppliedWaiters applied;
   private final TimestampSource readTimestamps;
   private final BlobSource source;
-  private final Host host;
+  private final NodeContext context;
   private final BlobBacklog backlog;
   private volatile boolean isStalled; // the newest fetch waits for a member that does not answer
 
@@ -39,7 +39,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
    * @param others names of the other members
    */
   GroupBlobs(
-      Host host,
+      NodeContext context,
       ReplicaState state,
       TimestampSource readTimestamps,
       BlobSource source,
@@ -48,13 +48,13 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
     this.applied = state.applied();
     this.readTimestamps = readTimestamps;
     this.source = source;
-    this.host = host;
+    this.context = context;
     this.backlog =
         new BlobBacklog(
-            host.id() + " of " + host.settings().cluster(),
+            context.id() + " of " + context.settings().cluster(),
             () -> state.applied().applied().index(),
             others,
-            host.scheduler()::nanos);
+            context.scheduler()::nanos);
   }
 
   @Override
@@ -96,7 +96,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
         if (refersToNone()) {
           backlog.noneAt(index);
         } else {
-          host.keeper().wake();
+          context.keeper().wake();
         }
       }
     }
@@ -146,7 +146,7 @@ final class GroupBlobs implements BlobUser, CaughtUp.Parts {
               }
               return new PeerAnswer.Done();
             },
-            host.blobs().threads());
+            context.blobs().threads());
   }
 
   /* The missing blobs of one upload; for 0, all missing blobs except the lost ones. */

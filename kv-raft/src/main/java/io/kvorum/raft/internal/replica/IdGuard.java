@@ -3,8 +3,8 @@ package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.member.Handshake;
-import io.kvorum.raft.internal.node.GroupSeat;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.GroupHandle;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * old address is silent. Otherwise a second deployment with the same ids would take the places of
  * the members, and outdate their directories. Thread-safe.
  */
-record IdGuard(Host host, GroupSeat seat, Handshake handshake) {
+record IdGuard(NodeContext context, GroupHandle handle, Handshake handshake) {
 
   private static final long SILENCE_MILLIS = 2_000;
 
@@ -27,35 +27,35 @@ record IdGuard(Host host, GroupSeat seat, Handshake handshake) {
     }
     // Asks the first group, because the old node may have no replica of this one. The open
     // connection answers sooner on a busy host; a new one gets past a dead connection.
-    PeerLinks nodes = seat.port().first().links();
+    PeerLinks nodes = handle.port().first().links();
     PeerLinks fresh = nodes.beyond(old);
-    fresh.speakFor(seat.port()::history);
+    fresh.speakFor(handle.port()::history);
     return isHeld(fresh, old, greeting)
         .whenComplete((isHeld, error) -> fresh.close())
         .thenCombine(isHeld(nodes, greeting.asker(), greeting), Boolean::logicalOr)
         .thenApplyAsync(
             isHeld -> isHeld ? refusal(greeting, old) : handshake.answer(greeting),
-            host.answerers());
+            context.answerers());
   }
 
   private CompletableFuture<Boolean> isHeld(
       PeerLinks links, String peer, PeerRequest.Greeting greeting) {
     return links
-        .call(peer, new PeerRequest.AskMembers(), host.scheduler(), SILENCE_MILLIS)
+        .call(peer, new PeerRequest.AskMembers(), context.scheduler(), SILENCE_MILLIS)
         .thenApply(
             response ->
-                response.answer().filter(told -> isAnotherHolder(told, greeting)).isPresent());
+                response.answer().filter(reply -> isAnotherHolder(reply, greeting)).isPresent());
   }
 
   /* The old address may lead to the greeting node itself. */
-  private boolean isAnotherHolder(PeerAnswer.Members told, PeerRequest.Greeting greeting) {
-    if (!told.group().equals(seat.port().first().server().group())
-        || !told.self().equals(greeting.asker())) {
+  private boolean isAnotherHolder(PeerAnswer.Members reply, PeerRequest.Greeting greeting) {
+    if (!reply.group().equals(handle.port().first().server().group())
+        || !reply.self().equals(greeting.asker())) {
       return false;
-    } else if (told.group().equals(seat.server().group()) && !told.start().isEmpty()) {
-      return !told.start().equals(greeting.start());
+    } else if (reply.group().equals(handle.server().group()) && !reply.start().isEmpty()) {
+      return !reply.start().equals(greeting.start());
     }
-    GroupMember holder = told.members().get(told.self());
+    GroupMember holder = reply.members().get(reply.self());
     return holder != null && !holder.address().equals(greeting.address());
   }
 

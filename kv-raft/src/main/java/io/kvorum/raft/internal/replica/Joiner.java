@@ -109,11 +109,11 @@ final class Joiner {
 
   /* The address of the leader, if the leader has joined since this replica was told the members. */
   private String orNewerLeader(String peer) {
-    PeerAnswer.Members told = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
-    if (told == null) {
+    PeerAnswer.Members reply = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
+    if (reply == null) {
       return peer;
     }
-    return told.members().values().stream()
+    return reply.members().values().stream()
         .filter(member -> member.leads() && !others.get().contains(member.id()))
         .map(GroupMember::address)
         .findFirst()
@@ -128,12 +128,12 @@ final class Joiner {
   }
 
   private boolean leadsWithoutSelf(String peer) {
-    PeerAnswer.Members told = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
-    if (told == null) {
+    PeerAnswer.Members reply = ask(peer, new PeerRequest.AskMembers()).answer().orElse(null);
+    if (reply == null) {
       return false;
     }
-    GroupMember asked = told.members().get(told.self());
-    return asked != null && asked.leads() && !told.addresses().containsKey(server.self());
+    GroupMember asked = reply.members().get(reply.self());
+    return asked != null && asked.leads() && !reply.addresses().containsKey(server.self());
   }
 
   private long committed(String leader) {

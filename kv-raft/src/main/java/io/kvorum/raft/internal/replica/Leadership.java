@@ -134,13 +134,13 @@ public final class Leadership {
     Set<String> others = new TreeSet<>(server.others());
     others.removeAll(links.unreachable().keySet());
     others.removeAll(server.silentSince(server.electionMaxMillis()));
-    return conditions(others, deadline.remainingMillis() / 4)
+    return nodeStatuses(others, deadline.remainingMillis() / 4)
         .thenCompose(
-            told -> {
-              Set<String> able = new TreeSet<>(told.keySet());
-              told.forEach(
-                  (id, condition) -> {
-                    if (condition.unfit().isPresent() || condition.behind().isPresent()) {
+            reported -> {
+              Set<String> able = new TreeSet<>(reported.keySet());
+              reported.forEach(
+                  (id, nodeStatus) -> {
+                    if (nodeStatus.unfit().isPresent() || nodeStatus.behind().isPresent()) {
                       able.remove(id);
                     }
                   });
@@ -157,22 +157,23 @@ public final class Leadership {
   }
 
   /**
-   * The conditions of those peers that answer within the given time, and an election timeout at
-   * most. The condition of an older version has no facts. The future never fails.
+   * The statuses of those peers that answer within the given time, and an election timeout at most.
+   * The status of an older version has no facts. The future never fails.
    */
-  CompletableFuture<Map<String, PeerAnswer.Condition>> conditions(Set<String> peers, long millis) {
-    Map<String, PeerAnswer.Condition> told = new ConcurrentHashMap<>();
+  CompletableFuture<Map<String, PeerAnswer.NodeStatus>> nodeStatuses(
+      Set<String> peers, long millis) {
+    Map<String, PeerAnswer.NodeStatus> reported = new ConcurrentHashMap<>();
     List<CompletableFuture<Void>> asked = new ArrayList<>();
     for (String peer : peers) {
       asked.add(
           links
-              .call(peer, new PeerRequest.AskCondition())
+              .call(peer, new PeerRequest.AskNodeStatus())
               .thenAccept(
                   response -> {
                     if (response.isInvalid()) {
-                      told.put(peer, new PeerAnswer.Condition(Map.of()));
+                      reported.put(peer, new PeerAnswer.NodeStatus(Map.of()));
                     }
-                    response.answer().ifPresent(condition -> told.put(peer, condition));
+                    response.answer().ifPresent(nodeStatus -> reported.put(peer, nodeStatus));
                   }));
     }
     return ticker
@@ -180,7 +181,7 @@ public final class Leadership {
             CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new)),
             Math.min(millis, server.electionMaxMillis()),
             TimeUnit.MILLISECONDS)
-        .handle((nothing, missing) -> Map.copyOf(told));
+        .handle((nothing, missing) -> Map.copyOf(reported));
   }
 
   /**
@@ -189,11 +190,11 @@ public final class Leadership {
    */
   CompletableFuture<Void> transferHere(String to, Deadline deadline) {
     Set<String> peer = server.others().contains(to) ? Set.of(to) : Set.of();
-    return conditions(peer, deadline.remainingMillis() / 4)
+    return nodeStatuses(peer, deadline.remainingMillis() / 4)
         .thenCompose(
-            told ->
-                Optional.ofNullable(told.get(to))
-                    .flatMap(PeerAnswer.Condition::unfit)
+            reported ->
+                Optional.ofNullable(reported.get(to))
+                    .flatMap(PeerAnswer.NodeStatus::unfit)
                     .map(why -> refused(to + " is unfit to lead: " + why))
                     .orElseGet(() -> move(to, deadline)));
   }

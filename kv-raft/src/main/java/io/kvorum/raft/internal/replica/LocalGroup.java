@@ -16,8 +16,8 @@ import io.kvorum.raft.internal.disk.StoreUse;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Pacing;
-import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.watch.CommitSource;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -105,8 +105,8 @@ public record LocalGroup(Replica replica) implements GroupClient {
   }
 
   @Override
-  public Serving serving() {
-    return replica.state().serving();
+  public Lifecycle lifecycle() {
+    return replica.state().lifecycle();
   }
 
   @Override
@@ -128,7 +128,7 @@ public record LocalGroup(Replica replica) implements GroupClient {
 
   @Override
   public SortedMap<String, GroupMember> members() {
-    return replica.membership().roster().find().join();
+    return replica.membership().memberView().find().join();
   }
 
   @Override

@@ -9,12 +9,12 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.blob.BlobHolders;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.raft.Conditions;
 import io.kvorum.raft.internal.raft.GroupMembers;
+import io.kvorum.raft.internal.raft.MemberView;
 import io.kvorum.raft.internal.raft.MembersChange;
 import io.kvorum.raft.internal.raft.Newcomer;
+import io.kvorum.raft.internal.raft.NodeStatuses;
 import io.kvorum.raft.internal.raft.RaftGroup;
-import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.raft.Voters;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.rpc.Peers;
@@ -47,7 +47,7 @@ public final class Membership {
 
   private final RaftGroup server;
   private final GroupMembers members;
-  private final Roster roster;
+  private final MemberView memberView;
   private final PeerLinks links;
   private final Leadership leadership;
   private final IntSupplier level;
@@ -69,7 +69,7 @@ public final class Membership {
   Membership(
       RaftGroup server,
       GroupMembers members,
-      Roster roster,
+      MemberView memberView,
       PeerLinks links,
       Leadership leadership,
       IntSupplier level,
@@ -81,7 +81,7 @@ public final class Membership {
     this.keepsLearners = keepsLearners;
     this.server = server;
     this.members = members;
-    this.roster = roster;
+    this.memberView = memberView;
     this.links = links;
     this.leadership = leadership;
     this.level = level;
@@ -101,31 +101,29 @@ public final class Membership {
     return members.all();
   }
 
-  /** The members and their status, see {@link Roster}. */
-  public Roster roster() {
-    return roster;
+  /** The members and their status, see {@link MemberView}. */
+  public MemberView memberView() {
+    return memberView;
   }
 
   /**
-   * The members, with the condition that each member reports. The future is bounded, and never
-   * fails.
+   * The members, with the status that each member reports. The future is bounded, and never fails.
    */
   public CompletableFuture<SortedMap<String, GroupMember>> members() {
-    return roster
+    return memberView
         .find()
-        .thenCompose(
-            seen -> Conditions.addTo(seen, member -> askCondition(member.id()), scheduler));
+        .thenCompose(seen -> NodeStatuses.addTo(seen, member -> askStatus(member.id()), scheduler));
   }
 
   /* This replica's log may not name the new member yet. */
   private CompletableFuture<PeerAnswer> askAt(Newcomer member) {
     PeerLinks link = links.beyond(member.address());
-    return link.ask(member.address(), new PeerRequest.AskCondition())
+    return link.ask(member.address(), new PeerRequest.AskNodeStatus())
         .whenComplete((answer, error) -> link.close());
   }
 
-  private CompletableFuture<PeerAnswer> askCondition(String member) {
-    return peers.ask(member, new PeerRequest.AskCondition());
+  private CompletableFuture<PeerAnswer> askStatus(String member) {
+    return peers.ask(member, new PeerRequest.AskNodeStatus());
   }
 
   /** The index of the log entry that names the members; negative while only the settings do. */
@@ -270,24 +268,24 @@ public final class Membership {
   private CompletableFuture<Void> addVoter(Newcomer learner, SortedMap<String, String> from) {
     SortedMap<String, String> to = new TreeMap<>(from);
     to.put(learner.id(), learner.address());
-    boolean mayHaveParts = mayHaveParts();
-    if (mayHaveParts) {
-      roster.holdBack(learner.id());
+    boolean mayHaveBlobs = mayHaveBlobs();
+    if (mayHaveBlobs) {
+      memberView.holdBack(learner.id());
     }
     CompletableFuture<Void> end = members.change(from, to).handle(this::settled);
-    if (!mayHaveParts) {
+    if (!mayHaveBlobs) {
       return end;
     }
     PeerLinks link = links.beyond(learner.address());
-    new Promotion(learner, link, server, roster, scheduler, end).begin();
+    new Promotion(learner, link, server, memberView, scheduler, end).begin();
     return end.whenComplete(
         (nothing, error) -> {
-          roster.release(learner.id());
+          memberView.release(learner.id());
           link.close();
         });
   }
 
-  private boolean mayHaveParts() {
+  private boolean mayHaveBlobs() {
     return level.getAsInt() >= Request.PARTS_LEVEL;
   }
 
@@ -301,7 +299,7 @@ public final class Membership {
     SortedMap<String, String> from = members.addresses();
     SortedMap<String, String> to = new TreeMap<>(from);
     if (to.remove(remove.id()) == null) {
-      return roster.seen().containsKey(remove.id())
+      return memberView.seen().containsKey(remove.id())
           ? refused(remove.id() + " is just being taken in")
           : CompletableFuture.completedFuture(null);
     } else if (to.isEmpty()) {
@@ -327,7 +325,7 @@ public final class Membership {
         .orTimeout(
             scheduler
                 .orTimeout(
-                    holdParts(to.keySet()).thenCompose(nothing -> haveCaughtUp(left, to.keySet())),
+                    holdBlobs(to.keySet()).thenCompose(nothing -> haveCaughtUp(left, to.keySet())),
                     remove.timeoutMillis(),
                     TimeUnit.MILLISECONDS)
                 .thenCompose(nothing -> before.apply(remove))
@@ -353,8 +351,8 @@ public final class Membership {
   }
 
   /* Up to the newest commit, without the grace of a replica that keeps up. */
-  private CompletableFuture<Void> holdParts(Set<String> staying) {
-    return mayHaveParts()
+  private CompletableFuture<Void> holdBlobs(Set<String> staying) {
+    return mayHaveBlobs()
         ? new BlobHolders(peers).check(new Voters(staying, Set.of()), server.commitIndex(), 0)
         : CompletableFuture.completedFuture(null);
   }
@@ -365,12 +363,10 @@ public final class Membership {
             reached.stream()
                 .map(
                     member ->
-                        Conditions.trouble(
-                                scheduler,
-                                askCondition(member),
-                                status -> Stream.of(status.behind()))
+                        NodeStatuses.problem(
+                                scheduler, askStatus(member), status -> Stream.of(status.behind()))
                             .thenAccept(
-                                trouble -> trouble.ifPresent(why -> behind.put(member, why))))
+                                problem -> problem.ifPresent(why -> behind.put(member, why))))
                 .toArray(CompletableFuture<?>[]::new))
         .thenCompose(
             nothing ->
@@ -385,7 +381,7 @@ public final class Membership {
     if (!(cause instanceof TimeoutException)) {
       throw new CompletionException(cause);
     }
-    GroupMember learner = roster.seen().get(id);
+    GroupMember learner = memberView.seen().get(id);
     throw new UnavailableException(
         learner == null
             ? id + " could not be taken in before the time was over"

@@ -55,8 +55,8 @@ record PeerHandlers(
     dispatcher.atOnce(
         PeerRequest.TermProbe.class,
         (probe, sender) ->
-            handshake.term(probe.asker(), replica.seat().gate().promiseTo(probe.asker())));
-    IdGuard ids = new IdGuard(replica.host(), replica.seat(), handshake);
+            handshake.term(probe.asker(), replica.handle().gate().promiseTo(probe.asker())));
+    IdGuard ids = new IdGuard(replica.context(), replica.handle(), handshake);
     dispatcher.onFrom(
         PeerRequest.Greeting.class,
         (greeting, sender) ->
@@ -68,7 +68,7 @@ record PeerHandlers(
         (clock, sender) -> new PeerAnswer.Clock(handshake.ownMillis(), replica.level().allowed()));
     dispatcher.atOnce(PeerRequest.Digest.class, (digest, sender) -> digest(digest.window()));
     dispatcher.atOnce(
-        PeerRequest.AskCondition.class, (ask, sender) -> replica.health().condition());
+        PeerRequest.AskNodeStatus.class, (ask, sender) -> replica.health().nodeStatus());
     dispatcher.atOnce(
         PeerRequest.AskMembers.class,
         (ask, sender) ->
@@ -76,8 +76,8 @@ record PeerHandlers(
                 server.group(),
                 server.self(),
                 FeatureLevel.NEWEST,
-                membership.roster().seen(),
-                replica.host().directory().identity().start().toString()));
+                membership.memberView().seen(),
+                replica.context().directory().identity().start().toString()));
   }
 
   private static CompletableFuture<PeerAnswer> done(CompletableFuture<?> work) {

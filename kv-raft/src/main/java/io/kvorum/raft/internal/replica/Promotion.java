@@ -4,9 +4,9 @@ package io.kvorum.raft.internal.replica;
 import io.kvorum.api.GroupMember;
 import io.kvorum.raft.internal.health.CaughtUp;
 import io.kvorum.raft.internal.protocol.PeerRequest;
+import io.kvorum.raft.internal.raft.MemberView;
 import io.kvorum.raft.internal.raft.Newcomer;
 import io.kvorum.raft.internal.raft.RaftGroup;
-import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
@@ -27,7 +27,7 @@ record Promotion(
     Newcomer learner,
     PeerLinks link,
     RaftGroup server,
-    Roster roster,
+    MemberView memberView,
     Scheduler scheduler,
     CompletableFuture<?> change) {
 
@@ -40,7 +40,7 @@ record Promotion(
   }
 
   private void ask(long index, Deadline shortRound) {
-    GroupMember seen = roster.seen().get(learner.id());
+    GroupMember seen = memberView.seen().get(learner.id());
     if (change.isDone()) {
       return;
     } else if (seen == null
@@ -53,12 +53,12 @@ record Promotion(
             .thenAccept(
                 response -> {
                   if (!response.isAnswered()) {
-                    response.refusal().ifPresent(no -> roster.explain(learner.id(), no.why()));
+                    response.refusal().ifPresent(no -> memberView.explain(learner.id(), no.why()));
                     scheduler.later(PAUSE_NANOS, () -> ask(index, shortRound));
                   } else if (shortRound.hasPassed()) {
                     begin();
                   } else if (!change.isDone()) {
-                    roster.release(learner.id());
+                    memberView.release(learner.id());
                   }
                 });
   }

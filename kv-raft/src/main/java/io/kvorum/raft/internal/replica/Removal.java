@@ -62,10 +62,10 @@ final class Removal {
 
   /** Polls now and then, until the timer is closed. */
   void begin(Scheduler scheduler) {
-    scheduler.every(TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), this::look);
+    scheduler.every(TimeUnit.MILLISECONDS.toNanos(server.electionMaxMillis()), this::poll);
   }
 
-  private void look() {
+  private void poll() {
     if (server.leader().isPresent()
         || server.voters().current().contains(server.self())
         || !remembers.getAsBoolean()) {
@@ -84,9 +84,9 @@ final class Removal {
     }
   }
 
-  private boolean isLeaderWithoutSelf(PeerAnswer.Members told) {
-    GroupMember asked = told.members().get(told.self());
-    return asked != null && asked.leads() && !told.members().containsKey(server.self());
+  private boolean isLeaderWithoutSelf(PeerAnswer.Members reply) {
+    GroupMember asked = reply.members().get(reply.self());
+    return asked != null && asked.leads() && !reply.members().containsKey(server.self());
   }
 
   /** Tells the owner how the replica comes back. */

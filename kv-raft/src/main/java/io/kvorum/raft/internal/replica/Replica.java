@@ -30,9 +30,9 @@ import io.kvorum.raft.internal.member.EligibilityCheck;
 import io.kvorum.raft.internal.member.Handshake;
 import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.member.VotingEligibility;
-import io.kvorum.raft.internal.node.GroupSeat;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.GroupHandle;
 import io.kvorum.raft.internal.node.HostedGroup;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadProto;
@@ -48,8 +48,8 @@ import io.kvorum.raft.internal.read.ReadTimestamps;
 import io.kvorum.raft.internal.read.TimestampSource;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Deadline;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.runtime.Waiting;
 import io.kvorum.raft.internal.service.Dispatcher;
 import io.kvorum.raft.internal.service.FeedCalls;
@@ -86,7 +86,7 @@ public final class Replica {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
   private static final Duration HAND_OVER = Duration.ofSeconds(1);
   private static final Duration LEVEL_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration SESSIONS_PATIENCE = Duration.ofMillis(300);
+  private static final Duration SESSIONS_TIMEOUT = Duration.ofMillis(300);
 
   private static final long SERVER_SECONDS = 60;
   private static final long SUBSCRIBER_SECONDS = 10;
@@ -101,8 +101,8 @@ public final class Replica {
   private final ReplicaDisk disk;
   private final Membership membership;
   private final GroupLevel level;
-  private final BlobSource partSource;
-  private final GroupBlobs parts;
+  private final BlobSource blobSource;
+  private final GroupBlobs groupBlobs;
   private final LargeReads largeReads;
   private final GroupWrites writes;
   private final GroupReads groupReads;
@@ -112,7 +112,7 @@ public final class Replica {
   private final KvClient kv;
   private final Dispatcher dispatcher;
   private final ReadCalls readCalls;
-  private final GroupSeat seat;
+  private final GroupHandle handle;
   private final ServerStop stop;
   private final Opened opened;
   private final WriteBarrier pauses;
@@ -124,7 +124,7 @@ public final class Replica {
   private final AddressLookup lookup;
   private final PeerLinks links;
   private final Scheduler scheduler;
-  private final Host host;
+  private final NodeContext context;
   private final CaughtUp caughtUp;
   private final Health health;
   private final Statistics statistics;
@@ -133,7 +133,7 @@ public final class Replica {
 
   /** Gives a group its place at the port of the node. */
   public interface Seating {
-    GroupSeat take(Host host, HostedGroup group, Opened opened) throws IOException;
+    GroupHandle take(NodeContext context, HostedGroup group, Opened opened) throws IOException;
   }
 
   /** A service that is built on a replica from outside, and ends with it. */
@@ -155,70 +155,79 @@ public final class Replica {
    * @param opened gets what is opened; {@link #close} closes all of it, also what was there before
    */
   public static Replica open(
-      Host host, Seating seating, ReplicaOwner owner, GroupLevel.Limit limit, Opened opened)
+      NodeContext context,
+      Seating seating,
+      ReplicaOwner owner,
+      GroupLevel.Limit limit,
+      Opened opened)
       throws IOException {
-    ReplicaState state = ReplicaState.open(host, opened);
+    ReplicaState state = ReplicaState.open(context, opened);
     Replica replica =
-        new Replica(host, state, seating.take(host, state, opened), owner, limit, opened);
-    Scheduler unused = opened.add(host.scheduler()); // so that no task begins on a closed store
+        new Replica(context, state, seating.take(context, state, opened), owner, limit, opened);
+    Scheduler unused = opened.add(context.scheduler()); // so that no task begins on a closed store
     return replica;
   }
 
   private Replica(
-      Host host,
+      NodeContext context,
       ReplicaState state,
-      GroupSeat seat,
+      GroupHandle handle,
       ReplicaOwner owner,
       GroupLevel.Limit limit,
       Opened opened) {
-    this.seat = seat;
+    this.handle = handle;
     this.owner = owner;
     this.opened = opened;
-    this.stop = new ServerStop(seat, state.machine(), host.scheduler());
-    NodeSettings settings = host.settings();
-    Serving serving = state.serving();
+    this.stop = new ServerStop(handle, state.machine(), context.scheduler());
+    NodeSettings settings = context.settings();
+    Lifecycle lifecycle = state.lifecycle();
     this.state = state;
-    this.scheduler = host.scheduler();
-    this.host = host;
-    this.server = seat.server();
-    this.links = seat.links();
-    AutoCloseable unusedLog = opened.add(host.logs().add(server, state.machine().checkpointer()));
+    this.scheduler = context.scheduler();
+    this.context = context;
+    this.server = handle.server();
+    this.links = handle.links();
+    AutoCloseable unusedLog =
+        opened.add(context.logs().add(server, state.machine().checkpointer()));
     this.closed = new ClosedTimestamps(server, state, this::urgentlyHere);
     OutageGate log =
         new OutageGate(
-            state.store(), server::term, state.clock()::millis, closed::propose, host.scheduler());
+            state.store(),
+            server::term,
+            state.clock()::millis,
+            closed::propose,
+            context.scheduler());
     this.submitter =
         new Submitter(
             settings.route().apply(LeaderRoute.of(server, log::propose, links)),
             scheduler,
-            new ReserveGate(host.reserve(), new StoreUse(state.store())::bytesOf),
-            host.writes(),
+            new ReserveGate(context.reserve(), new StoreUse(state.store())::bytesOf),
+            context.writes(),
             settings.maxCommandBytes(),
             settings.sessionTimeToLive(),
             state.observation().times()::applied);
     Handshake handshake =
         new Handshake(
-            host.directory().identity(),
-            host.directory().incarnations(),
-            seat.eligibility(),
-            seat.gate()::term,
-            seat.members()::addresses,
-            seat.members()::learners,
-            seat.port()::follow,
+            context.directory().identity(),
+            context.directory().incarnations(),
+            handle.eligibility(),
+            handle.gate()::term,
+            handle.members()::addresses,
+            handle.members()::learners,
+            handle.port()::follow,
             state.clock());
     this.reads = new ReadIndexes(server, links, scheduler, handshake::knownTerm);
     this.readTimestamps =
         new ReadTimestamps(
-            reads, state.applied(), new ForkCheck(state.store()), scheduler, serving::refusal);
+            reads, state.applied(), new ForkCheck(state.store()), scheduler, lifecycle::refusal);
     this.watches =
-        new Watches(host.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
-    this.leadership = new Leadership(server, links, reads, closed, host.scheduler());
-    this.disk = ReplicaDisk.of(host, state, seat, submitter, leadership);
+        new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
+    this.leadership = new Leadership(server, links, reads, closed, context.scheduler());
+    this.disk = ReplicaDisk.of(context, state, handle, submitter, leadership);
     this.membership =
         new Membership(
             server,
-            seat.members(),
-            seat.roster(),
+            handle.members(),
+            handle.memberView(),
             links,
             leadership,
             () -> FeatureLevel.of(state.store()),
@@ -228,7 +237,7 @@ public final class Replica {
             owner::beforeRemoval);
     this.level =
         new GroupLevel(
-            host.id(),
+            context.id(),
             () -> FeatureLevel.of(state.store()),
             limit,
             this::othersAndLearners,
@@ -236,25 +245,30 @@ public final class Replica {
             server::isReadyLeader,
             this::raiseLevel,
             scheduler);
-    this.partSource = new BlobSource(host.blobs(), true, membership::others, links);
-    this.parts = new GroupBlobs(host, state, readTimestamps, partSource, membership::others);
+    this.blobSource = new BlobSource(context.blobs(), true, membership::others, links);
+    this.groupBlobs =
+        new GroupBlobs(context, state, readTimestamps, blobSource, membership::others);
     this.largeReads =
-        new LargeReads(state.store(), partSource, host.blobs().readers(), host.scheduler());
-    this.writes = writes(host);
+        new LargeReads(state.store(), blobSource, context.blobs().readers(), context.scheduler());
+    this.writes = writes(context);
     this.groupReads =
         new GroupReads(
-            call -> state.store(), largeReads, readTimestamps, host.threads().readers(), serving);
+            call -> state.store(),
+            largeReads,
+            readTimestamps,
+            context.threads().readers(),
+            lifecycle);
     this.outcomes =
         new GroupOutcomes(
-            call -> state.store(), submitter, readTimestamps, host.threads(), serving);
+            call -> state.store(), submitter, readTimestamps, context.threads(), lifecycle);
     this.commits = CommitSource.of(state.store());
     this.router =
         new Router(
-            host.id(),
+            context.id(),
             new LocalGroup(this),
-            new StoreId(server.group(), host.directory().identity()::history),
+            new StoreId(server.group(), context.directory().identity()::history),
             scheduler,
-            host.threads(),
+            context.threads(),
             state.observation(),
             settings.skipped());
     this.kv = router.client(settings.requestTimeout());
@@ -268,19 +282,19 @@ public final class Replica {
             state.clock(),
             settings.retention(),
             state.events()::broken,
-            host.scheduler());
-    Identities identities = seat.identities();
-    seat.port().connect(server.group(), handshake, identities);
-    this.eligibility = seat.eligibility();
+            context.scheduler());
+    Identities identities = handle.identities();
+    handle.port().connect(server.group(), handshake, identities);
+    this.eligibility = handle.eligibility();
     this.eligibilityCheck =
         new EligibilityCheck(
-            host.id(),
+            context.id(),
             settings.self().address(),
-            host.directory().identity().members(),
+            context.directory().identity().members(),
             !settings.join().isEmpty(),
-            host.directory().identity(),
-            host.directory().incarnations(),
-            seat.eligibility(),
+            context.directory().identity(),
+            context.directory().incarnations(),
+            handle.eligibility(),
             links,
             new NewEntry(
                 submitter,
@@ -291,61 +305,65 @@ public final class Replica {
             server::isElected,
             state.events()::broken,
             settings.electionMax(),
-            host.scheduler());
-    seat.port().checks().add(settings.cluster(), eligibilityCheck);
+            context.scheduler());
+    handle.port().checks().add(settings.cluster(), eligibilityCheck);
     this.removal =
         new Removal(
             server,
             settings.profile().wayBack(),
-            host.directory().identity()::remembers,
+            context.directory().identity()::remembers,
             membership::others,
             links,
             state.events()::broken);
     this.lookup =
         new AddressLookup(
-            host.id(),
+            context.id(),
             settings.addresses(),
             membership::others,
-            seat.port()::follow,
-            host.scheduler());
+            handle.port()::follow,
+            context.scheduler());
     this.caughtUp =
         new CaughtUp(
             server,
             state.applied(),
             readTimestamps,
             eligibility::isComplete,
-            parts,
+            groupBlobs,
             () -> Absence.of(server.voters(), links.unreachable()),
-            host.scheduler());
+            context.scheduler());
     this.health =
         new Health(
             server,
             caughtUp,
-            host.reserve(),
+            context.reserve(),
             disk.fitness(),
-            serving,
+            lifecycle,
             owner::furtherGroups,
             owner::unready);
-    this.dispatcher = new Dispatcher(identities, seat.port().first().identities(), owner::mark);
+    this.dispatcher = new Dispatcher(identities, handle.port().first().identities(), owner::mark);
     this.readCalls =
         new ReadCalls(
             state.store(),
             state.applied(),
             this::timestamps,
             new FeedCalls(
-                watches::feed, state.applied(), settings.retention(), host.answerers(), scheduler),
-            host.answerers(),
+                watches::feed,
+                state.applied(),
+                settings.retention(),
+                context.answerers(),
+                scheduler),
+            context.answerers(),
             scheduler);
     readCalls.register(dispatcher);
-    new PeerHandlers(this, submitter, reads, handshake, identities, host.blobs(), parts)
+    new PeerHandlers(this, submitter, reads, handshake, identities, context.blobs(), groupBlobs)
         .register(dispatcher);
-    this.statistics = statistics(host);
+    this.statistics = statistics(context);
   }
 
-  private Statistics statistics(Host host) {
-    Path log = host.directory().log(host.settings());
+  private Statistics statistics(NodeContext context) {
+    Path log = context.directory().log(context.settings());
     return new Statistics(
-        host.settings().cluster(),
+        context.settings().cluster(),
         server,
         state.applied(),
         submitter,
@@ -353,36 +371,38 @@ public final class Replica {
         state.observation().counts(),
         () ->
             new NodeStatistics.Memory(
-                MemoryBudget.of(host.settings().storeOptions()),
+                MemoryBudget.of(context.settings().storeOptions()),
                 new StoreUse(state.store()).memoryBytes(),
-                host.memory().store(),
-                new StoreUse(host.privateStore()).memoryBytes(),
-                host.memory().local()),
+                context.memory().store(),
+                new StoreUse(context.privateStore()).memoryBytes(),
+                context.memory().local()),
         new DiskUse(
             log,
             log.resolveSibling("sm"),
-            host.directory().parts(),
+            context.directory().blobs(),
             new StoreUse(state.store())::fileBytes,
-            host.reserve(),
+            context.reserve(),
             scheduler),
-        host.settings().transport()::expires);
+        context.settings().transport()::expires);
   }
 
-  private GroupWrites writes(Host host) {
+  private GroupWrites writes(NodeContext context) {
     return new GroupWrites(
         submitter,
         level,
         () -> Math.max(LogTime.ofMillis(state.clock().millis()), state.applied().lastCommitTs()),
-        host.settings().writeLimits(host.writes()),
-        state.serving(),
-        new BlobReplicator(host.id(), host.blobs(), server::voters, this::ask, links::unreachable));
+        context.settings().writeLimits(context.writes()),
+        state.lifecycle(),
+        new BlobReplicator(
+            context.id(), context.blobs(), server::voters, this::ask, links::unreachable));
   }
 
   private TimestampSource timestamps(ReadProto.Scope scope) {
-    state.serving().check();
+    state.lifecycle().check();
     if (getsData()) { // if it asked others, nodes could ask each other in a circle
       throw new UnavailableException(
-          "replica " + host.id() + " of " + host.settings().cluster() + " cannot answer yet", null);
+          "replica " + context.id() + " of " + context.settings().cluster() + " cannot answer yet",
+          null);
     }
     return scope == ReadProto.Scope.GROUP ? readTimestamps : owner.timestamps(scope);
   }
@@ -402,7 +422,7 @@ public final class Replica {
         .connect(
             dispatcher,
             () -> {
-              scheduler.start("kvorum-" + host.id() + "-failed", this::stopAfterFailure);
+              scheduler.start("kvorum-" + context.id() + "-failed", this::stopAfterFailure);
               owner.statusChanged();
             },
             () -> {
@@ -418,14 +438,14 @@ public final class Replica {
     new LogComparison(
             digests::newest, digests::of, membership::others, links, state.events()::broken)
         .begin(scheduler);
-    if (host.settings().keepsLearners()) {
-      new Standby(host.settings(), seat).begin(scheduler);
+    if (context.settings().keepsLearners()) {
+      new Standby(context.settings(), handle).begin(scheduler);
     } else {
       removal.begin(scheduler);
     }
     maintenance.start();
     disk.start(scheduler);
-    host.keeper().add(host.settings().cluster(), parts);
+    context.keeper().add(context.settings().cluster(), groupBlobs);
     level.start();
     new FailureDetector(server, links, scheduler).start();
   }
@@ -437,16 +457,19 @@ public final class Replica {
         .ifPresent(
             leader ->
                 LOG.info(
-                    "{}: the leader of {} is {}", host.id(), host.settings().cluster(), leader));
+                    "{}: the leader of {} is {}",
+                    context.id(),
+                    context.settings().cluster(),
+                    leader));
   }
 
   /* Any replica, this one included. */
   private CompletableFuture<PeerAnswer> ask(String replica, PeerRequest request) {
     if (replica.equals(server.self())) {
       if (request instanceof PeerRequest.HoldsBlobs holds) {
-        return parts.answer(holds);
-      } else if (request instanceof PeerRequest.AskCondition) {
-        return CompletableFuture.completedFuture(health.condition());
+        return groupBlobs.answer(holds);
+      } else if (request instanceof PeerRequest.AskNodeStatus) {
+        return CompletableFuture.completedFuture(health.nodeStatus());
       }
     }
     return links.ask(replica, request);
@@ -483,8 +506,8 @@ public final class Replica {
     return dispatcher;
   }
 
-  public GroupSeat seat() {
-    return seat;
+  public GroupHandle handle() {
+    return handle;
   }
 
   GroupReads reads() {
@@ -532,14 +555,14 @@ public final class Replica {
 
   /** The id of the leader that this replica knows; empty while it knows none. */
   public Optional<String> leader() {
-    return state.serving().isClosing() ? Optional.empty() : server.leader();
+    return state.lifecycle().isClosing() ? Optional.empty() : server.leader();
   }
 
   /** Waits until the group has a leader that a majority follows, and returns its id. */
   public String awaitLeader(Duration timeout) {
     Deadline deadline = scheduler.deadline(timeout);
     while (true) {
-      state.serving().check();
+      state.lifecycle().check();
       // What a linearizable read needs is just that; who leads may be known a little later.
       long unused = readTimestamps.awaitNewest(deadline);
       caughtUp.confirm();
@@ -552,10 +575,10 @@ public final class Replica {
 
   /** The state of this replica in its group. Never blocks. */
   public ReplicaStatus status() {
-    Optional<Throwable> failure = state.serving().failure();
+    Optional<Throwable> failure = state.lifecycle().failure();
     if (failure.isPresent()) {
       return Removal.is(failure.get()) ? ReplicaStatus.REMOVED : ReplicaStatus.FAILED;
-    } else if (state.serving().isClosing()) {
+    } else if (state.lifecycle().isClosing()) {
       return ReplicaStatus.CLOSED;
     } else if (getsData()) {
       return ReplicaStatus.JOINING;
@@ -569,18 +592,19 @@ public final class Replica {
 
   /** Whether the replica is {@link ReplicaStatus#JOINING}, or was when it stopped. */
   public boolean getsData() {
-    boolean joins = !host.settings().join().isEmpty() && !host.directory().identity().remembers();
+    boolean joins =
+        !context.settings().join().isEmpty() && !context.directory().identity().remembers();
     return (joins || eligibility.isLearning()) && !server.isElected();
   }
 
   /** Whether its directory has been that of a member. */
   public boolean hasTakenPart() {
-    return host.directory().identity().remembers();
+    return context.directory().identity().remembers();
   }
 
   /** Whether it has never taken part, and does not ask to be taken in. */
   public boolean waitsToBeAdded() {
-    return host.settings().join().isEmpty() && !host.directory().identity().remembers();
+    return context.settings().join().isEmpty() && !context.directory().identity().remembers();
   }
 
   public ReplicaState state() {
@@ -613,13 +637,13 @@ public final class Replica {
   }
 
   /** The context in which the replica runs. */
-  public Host host() {
-    return host;
+  public NodeContext context() {
+    return context;
   }
 
   /** Finds the bytes of large values, here or on other replicas. */
   public BlobSource blobs() {
-    return partSource;
+    return blobSource;
   }
 
   public LargeReads largeReads() {
@@ -632,7 +656,7 @@ public final class Replica {
 
   /** The replica's status for an operator, by the name of each fact. */
   public Map<String, String> report() {
-    return new ReplicaReport(host, state, server, membership, health, level).lines();
+    return new ReplicaReport(context, state, server, membership, health, level).lines();
   }
 
   public Watches watches() {
@@ -691,7 +715,7 @@ public final class Replica {
       // A store closed under a running apply thread would take the process down.
       throw new KvException(
           "replica "
-              + host.id()
+              + context.id()
               + (hasEnded
                   ? " could not be stopped"
                   : " did not stop within " + SERVER_SECONDS + " s")
@@ -706,7 +730,7 @@ public final class Replica {
       if (!watches.awaitEnd(TimeUnit.SECONDS.toMillis(SUBSCRIBER_SECONDS))) {
         LOG.warn(
             "{}: a subscriber still held its watch {} s after closing",
-            host.id(),
+            context.id(),
             SUBSCRIBER_SECONDS);
       }
     } catch (InterruptedException e) {
@@ -720,12 +744,12 @@ public final class Replica {
    * they just expire.
    */
   private void leave() {
-    Serving serving = state.serving();
-    if (serving.failure().isPresent()) {
+    Lifecycle lifecycle = state.lifecycle();
+    if (lifecycle.failure().isPresent()) {
       return;
     }
     if (server.leader().isPresent()) {
-      submitter.sessions().close(serving::refusal, SESSIONS_PATIENCE);
+      submitter.sessions().close(lifecycle::refusal, SESSIONS_TIMEOUT);
     }
     if (membership.addresses().size() == 1 || !server.isReadyLeader()) {
       return;
@@ -743,7 +767,7 @@ public final class Replica {
 
   /** Refuses new calls, and settles those under way. */
   private void settle() {
-    Supplier<KvException> reason = state.serving()::refusal;
+    Supplier<KvException> reason = state.lifecycle()::refusal;
     submitter.stop(reason);
     reads.stop(reason);
     watches.stop(reason);
@@ -752,7 +776,7 @@ public final class Replica {
 
   /** Ends the threads that write by themselves. */
   private void endThreads() {
-    host.keeper().remove(host.settings().cluster());
+    context.keeper().remove(context.settings().cluster());
     lookup.close();
     eligibilityCheck.close();
     maintenance.close();

@@ -10,8 +10,8 @@ import io.kvorum.raft.internal.disk.Fitness;
 import io.kvorum.raft.internal.disk.StoreRepair;
 import io.kvorum.raft.internal.disk.StoreUse;
 import io.kvorum.raft.internal.member.VotingEligibility;
-import io.kvorum.raft.internal.node.GroupSeat;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.GroupHandle;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.raft.Voters;
@@ -40,38 +40,43 @@ record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
   private static final Duration ENTRY_TIMEOUT = Duration.ofSeconds(10);
 
   static ReplicaDisk of(
-      Host host, ReplicaState state, GroupSeat seat, Submitter submitter, Leadership leadership) {
-    RaftGroup server = seat.server();
+      NodeContext context,
+      ReplicaState state,
+      GroupHandle handle,
+      Submitter submitter,
+      Leadership leadership) {
+    RaftGroup server = handle.server();
     FileUpkeep files =
         state.store() instanceof RocksMvccStore rocks
             ? new FileUpkeep(
-                repair(host, state, seat, rocks),
-                host.scrubber(),
+                repair(context, state, handle, rocks),
+                context.scrubber(),
                 () -> advance(state, submitter),
-                host.scheduler())
+                context.scheduler())
             : null;
     return new ReplicaDisk(
         new Fitness(
-            new Peers(server, leadership, seat.eligibility(), host.scheduler()),
+            new Peers(server, leadership, handle.eligibility(), context.scheduler()),
             server.electionMaxMillis(),
-            host.reserve(),
+            context.reserve(),
             files == null ? Optional::empty : files::damage,
             List.of(() -> logWrite(state, server), () -> storeWrite(state))),
         files);
   }
 
   private static StoreRepair repair(
-      Host host, ReplicaState state, GroupSeat seat, RocksMvccStore store) {
-    StoreOptions options = host.settings().storeOptions().withMemoryBudget(host.memory().store());
+      NodeContext context, ReplicaState state, GroupHandle handle, RocksMvccStore store) {
+    StoreOptions options =
+        context.settings().storeOptions().withMemoryBudget(context.memory().store());
     return new StoreRepair(
         store,
         state.machine().checkpointer(),
-        seat.server(),
-        host.reserve(),
-        host.directory().log(host.settings()).resolveSibling("repair"),
-        other -> new RemoteReplica(other, seat.links(), host.scheduler()).checkpoint(),
-        directory -> (RocksMvccStore) host.stores().open(directory, options),
-        host.scheduler());
+        handle.server(),
+        context.reserve(),
+        context.directory().log(context.settings()).resolveSibling("repair"),
+        other -> new RemoteReplica(other, handle.links(), context.scheduler()).checkpoint(),
+        directory -> (RocksMvccStore) context.stores().open(directory, options),
+        context.scheduler());
   }
 
   void start(Scheduler scheduler) {
@@ -128,8 +133,8 @@ record ReplicaDisk(Fitness fitness, @Nullable FileUpkeep files) {
     }
 
     @Override
-    public CompletableFuture<Map<String, PeerAnswer.Condition>> conditions() {
-      return leadership.conditions(server.others(), server.electionMinMillis());
+    public CompletableFuture<Map<String, PeerAnswer.NodeStatus>> nodeStatuses() {
+      return leadership.nodeStatuses(server.others(), server.electionMinMillis());
     }
 
     @Override

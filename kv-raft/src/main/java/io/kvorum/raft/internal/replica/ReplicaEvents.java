@@ -12,7 +12,7 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
 import io.kvorum.raft.internal.read.AppliedWaiters;
-import io.kvorum.raft.internal.runtime.Serving;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.service.Caller;
 import io.kvorum.raft.internal.service.Dispatcher;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,7 @@ final class ReplicaEvents implements ReplicaListener {
 
   private final MvccStore store;
   private final AppliedWaiters waiters;
-  private final Serving serving;
+  private final Lifecycle lifecycle;
   private final Runnable discardLog;
   private final Runnable noteHistory;
   private final Observation observation;
@@ -46,14 +46,14 @@ final class ReplicaEvents implements ReplicaListener {
   ReplicaEvents(
       MvccStore store,
       AppliedWaiters waiters,
-      Serving serving,
+      Lifecycle lifecycle,
       Runnable discardLog,
       Runnable noteHistory,
       Observation observation,
       String wayBack) {
     this.store = store;
     this.waiters = waiters;
-    this.serving = serving;
+    this.lifecycle = lifecycle;
     this.discardLog = discardLog;
     this.noteHistory = noteHistory;
     this.observation = observation;
@@ -76,7 +76,7 @@ final class ReplicaEvents implements ReplicaListener {
     onLeader = whenLeaderChanged;
     service = dispatcher;
     onFailure = whenFailed;
-    if (serving.failure().isPresent()) {
+    if (lifecycle.failure().isPresent()) {
       whenFailed.run();
     }
   }
@@ -92,7 +92,7 @@ final class ReplicaEvents implements ReplicaListener {
   @Override
   public void proposed(Command command) {
     if (!command.requests().stream().allMatch(ReplicaEvents::isOfLargeValue)) {
-      serving.seen();
+      lifecycle.seen();
     }
   }
 
@@ -145,7 +145,7 @@ final class ReplicaEvents implements ReplicaListener {
 
   /** Something of the node has failed; of several failures the first counts. */
   void broken(Throwable first) {
-    boolean isFirst = serving.fail(first);
+    boolean isFirst = lifecycle.fail(first);
     Runnable action = onFailure;
     if (isFirst && action != null) {
       action.run();
@@ -155,7 +155,7 @@ final class ReplicaEvents implements ReplicaListener {
   /** Only the owner may end a node unnoticed. */
   @Override
   public void closed() {
-    if (service != null && !serving.isClosing() && serving.failure().isEmpty()) {
+    if (service != null && !lifecycle.isClosing() && lifecycle.failure().isEmpty()) {
       failed(Removal.removed(wayBack));
     }
   }

@@ -4,7 +4,7 @@ package io.kvorum.raft.internal.replica;
 import io.kvorum.fsm.interpret.FeatureLevel;
 import io.kvorum.fsm.interpret.LogTime;
 import io.kvorum.raft.internal.health.Health;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.raft.GroupLevel;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.observe.HealthAnswer;
@@ -15,7 +15,7 @@ import java.util.Objects;
 
 /** A replica's status report for an operator. The report needs no other replica. */
 record ReplicaReport(
-    Host host,
+    NodeContext context,
     ReplicaState state,
     RaftGroup server,
     Membership membership,
@@ -25,8 +25,8 @@ record ReplicaReport(
   /** One line for each fact, by its name. */
   Map<String, String> lines() {
     Map<String, String> lines = new LinkedHashMap<>();
-    lines.put("replica", host.id());
-    lines.put("cluster", host.settings().cluster());
+    lines.put("replica", context.id());
+    lines.put("cluster", context.settings().cluster());
     lines.put("ready", text(health.ready()));
     lines.put("leader", server.leader().orElse("none"));
     membership.addresses().forEach((id, address) -> lines.put("member." + id, address));
@@ -38,15 +38,15 @@ record ReplicaReport(
         "last_commit",
         last == 0 ? "none" : Instant.ofEpochMilli(LogTime.millisOf(last)).toString());
     lines.put("clock", Instant.ofEpochMilli(state.clock().millis()).toString());
-    lines.put("max_value_bytes", String.valueOf(host.settings().storeOptions().maxValueBytes()));
+    lines.put("max_value_bytes", String.valueOf(context.settings().storeOptions().maxValueBytes()));
     lines.put("feature_level", String.valueOf(FeatureLevel.of(state.store())));
-    Integer hold = host.settings().heldLevel();
+    Integer hold = context.settings().heldLevel();
     lines.put("feature_level_hold", Objects.toString(hold, "none"));
     String obstacles = level.obstacles();
     lines.put("feature_level_waits_for", obstacles.isEmpty() ? "nothing" : obstacles);
-    lines.put("history", Objects.toString(host.directory().identity().history(), "none"));
-    lines.put("disk_low", String.valueOf(host.reserve().isLow()));
-    lines.put("failure", state.serving().failure().map(String::valueOf).orElse("none"));
+    lines.put("history", Objects.toString(context.directory().identity().history(), "none"));
+    lines.put("disk_low", String.valueOf(context.reserve().isLow()));
+    lines.put("failure", state.lifecycle().failure().map(String::valueOf).orElse("none"));
     return lines;
   }
 

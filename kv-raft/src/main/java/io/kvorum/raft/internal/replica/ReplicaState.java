@@ -7,16 +7,16 @@ import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.raft.internal.clock.GroupClock;
 import io.kvorum.raft.internal.health.Observation;
 import io.kvorum.raft.internal.log.RaftLogTail;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.HostedGroup;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.node.Opened;
 import io.kvorum.raft.internal.node.ReplicaIdentity;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.read.AppliedWaiters;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.raft.internal.service.Caller;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ public record ReplicaState(
     AppliedWaiters applied,
     GroupClock clock,
     ReplicaEvents events,
-    Serving serving,
+    Lifecycle lifecycle,
     Observation observation,
     Scheduler scheduler)
     implements HostedGroup {
@@ -44,29 +44,30 @@ public record ReplicaState(
    * Opens the store, and checks the log. {@code opened} closes them again when a later step of the
    * start fails.
    */
-  public static ReplicaState open(Host host, Opened opened) throws IOException {
-    NodeSettings settings = host.settings();
+  public static ReplicaState open(NodeContext context, Opened opened) throws IOException {
+    NodeSettings settings = context.settings();
     CheckpointableStore store =
         opened.add(
-            host.stores()
+            context
+                .stores()
                 .open(
-                    host.directory().store(),
-                    settings.storeOptions().withMemoryBudget(host.memory().store())));
-    ReplicaIdentity identity = host.directory().identity();
+                    context.directory().store(),
+                    settings.storeOptions().withMemoryBudget(context.memory().store())));
+    ReplicaIdentity identity = context.directory().identity();
     identity.noteHistory(store);
-    Path logDir = host.directory().log(settings);
+    Path logDir = context.directory().log(settings);
     RaftLogTail.Result log = RaftLogTail.check(logDir, settings.maxEntryBytes());
-    Serving serving = new Serving(host.id(), host.blobs().activity());
+    Lifecycle lifecycle = new Lifecycle(context.id(), context.blobs().activity());
     AppliedWaiters applied = new AppliedWaiters(store.appliedPosition(), store.lastCommitTs());
     GroupClock clock =
         new GroupClock(
-            host.id(), settings.epochMillis(), host.scheduler()::nanos, settings.skipped());
-    Observation observation = new Observation(host.scheduler());
+            context.id(), settings.epochMillis(), context.scheduler()::nanos, settings.skipped());
+    Observation observation = new Observation(context.scheduler());
     ReplicaEvents events =
         new ReplicaEvents(
             store,
             applied,
-            serving,
+            lifecycle,
             () -> RaftLogTail.discard(logDir),
             () -> {
               if (identity.history() == null) {
@@ -83,10 +84,10 @@ public record ReplicaState(
                 ApplyLimits.defaults(),
                 log.range(),
                 settings.checkpoints(),
-                host.logs().tail(NodeSettings.idOf(settings.cluster()), settings.tail(logDir)),
+                context.logs().tail(NodeSettings.idOf(settings.cluster()), settings.tail(logDir)),
                 clock::millis));
     return new ReplicaState(
-        store, machine, applied, clock, events, serving, observation, host.scheduler());
+        store, machine, applied, clock, events, lifecycle, observation, context.scheduler());
   }
 
   @Override

@@ -2,7 +2,7 @@
 package io.kvorum.raft.internal.replica;
 
 import io.kvorum.fsm.KvStateMachine;
-import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.GroupHandle;
 import io.kvorum.raft.internal.node.RaftPort;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.IOException;
@@ -21,14 +21,14 @@ final class ServerStop {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  private final GroupSeat seat;
+  private final GroupHandle handle;
   private final KvStateMachine machine;
   private final Scheduler scheduler;
   private final AtomicBoolean begun = new AtomicBoolean();
   private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
 
-  ServerStop(GroupSeat seat, KvStateMachine machine, Scheduler scheduler) {
-    this.seat = seat;
+  ServerStop(GroupHandle handle, KvStateMachine machine, Scheduler scheduler) {
+    this.handle = handle;
     this.machine = machine;
     this.scheduler = scheduler;
   }
@@ -39,20 +39,20 @@ final class ServerStop {
    */
   CompletableFuture<@Nullable Void> begin() {
     if (!begun.getAndSet(true)) {
-      scheduler.start("kvorum-" + seat.server().self() + "-stop", this::stop);
+      scheduler.start("kvorum-" + handle.server().self() + "-stop", this::stop);
     }
     return end;
   }
 
   private void stop() {
     try {
-      RaftPort port = seat.port();
+      RaftPort port = handle.port();
       if (port.isShared()) {
-        port.remove(seat.server().group());
+        port.remove(handle.server().group());
       } else {
         port.close();
       }
-      while (!seat.server().hasStopped()) {
+      while (!handle.server().hasStopped()) {
         scheduler.park(POLL_NANOS);
       }
       machine.close();

@@ -44,7 +44,7 @@ public record SplitBrain(
         () ->
             server.isElected()
                 && server.voters().current().equals(Set.of(server.self()))
-                && !replica.state().serving().isClosing(),
+                && !replica.state().lifecycle().isClosing(),
         this::takes);
   }
 
@@ -74,7 +74,7 @@ public record SplitBrain(
       // Until the leader is ready, its log may hold writes that the store has lost in a crash.
       if (!replica.server().isReadyLeader()) {
         return false;
-      } else if (state.serving().close()) {
+      } else if (state.lifecycle().close()) {
         join.accept(call);
       }
       return true;

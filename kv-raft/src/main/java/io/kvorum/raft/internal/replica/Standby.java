@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.UnavailableException;
-import io.kvorum.raft.internal.node.GroupSeat;
+import io.kvorum.raft.internal.node.GroupHandle;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
@@ -30,28 +30,28 @@ final class Standby {
   private static final long ADD_MILLIS = 10_000;
 
   private final NodeSettings settings;
-  private final GroupSeat seat;
+  private final GroupHandle handle;
   private final RaftGroup server;
   private final AtomicBoolean asking = new AtomicBoolean();
 
-  Standby(NodeSettings settings, GroupSeat seat) {
+  Standby(NodeSettings settings, GroupHandle handle) {
     this.settings = settings;
-    this.seat = seat;
-    this.server = seat.server();
+    this.handle = handle;
+    this.server = handle.server();
   }
 
   /** Polls now and then, until the timer is closed. */
   void begin(Scheduler scheduler) {
-    scheduler.every(settings.electionMax().toNanos(), this::look);
+    scheduler.every(settings.electionMax().toNanos(), this::poll);
   }
 
   /* A replica that has not been admitted yet asks through its Joiner. */
-  private void look() {
+  private void poll() {
     boolean isCounted =
-        server.leader().isPresent() && seat.members().all().containsKey(server.self());
+        server.leader().isPresent() && handle.members().all().containsKey(server.self());
     if ((isCounted && !server.isLearner())
         || !server.isAlive()
-        || !seat.eligibility().isComplete()
+        || !handle.eligibility().isComplete()
         || asking.getAndSet(true)) {
       return;
     }
@@ -70,7 +70,7 @@ final class Standby {
 
   /* Asks all known nodes and the seeds for the leader. */
   private CompletableFuture<Void> search() {
-    Set<String> addresses = new TreeSet<>(seat.members().known().values());
+    Set<String> addresses = new TreeSet<>(handle.members().known().values());
     addresses.addAll(settings.join());
     addresses.remove(settings.self().address());
     Set<String> leaders = ConcurrentHashMap.newKeySet();
@@ -79,28 +79,29 @@ final class Standby {
             address ->
                 members(address)
                     .thenAccept(
-                        told ->
-                            told.members().values().stream()
+                        reply ->
+                            reply.members().values().stream()
                                 .filter(
                                     member -> member.leads() && !member.id().equals(server.self()))
                                 .forEach(member -> leaders.add(member.address()))))
         .thenCompose(nothing -> each(leaders, this::rejoin));
   }
 
-  private void follow(PeerAnswer.Members told) {
-    GroupMember teller = told.members().get(told.self());
+  private void follow(PeerAnswer.Members reply) {
+    GroupMember teller = reply.members().get(reply.self());
     if (teller == null || !teller.leads()) {
       return;
     }
-    seat.members()
+    handle
+        .members()
         .all()
         .forEach(
             (id, address) -> {
-              GroupMember member = told.members().get(id);
+              GroupMember member = reply.members().get(id);
               if (member != null
                   && !id.equals(server.self())
                   && !member.address().equals(address)) {
-                seat.port().follow(id, member.address());
+                handle.port().follow(id, member.address());
               }
             });
   }
@@ -116,10 +117,11 @@ final class Standby {
   private CompletableFuture<?> rejoin(String leader) {
     return members(leader)
         .thenCompose(
-            told -> {
-              follow(told);
-              seat.eligibility()
-                  .follows(told.addresses().keySet()); // its log may name none of them
+            reply -> {
+              follow(reply);
+              handle
+                  .eligibility()
+                  .follows(reply.addresses().keySet()); // its log may name none of them
               return ask(
                   leader,
                   new PeerRequest.AddMember(
@@ -134,7 +136,7 @@ final class Standby {
             response ->
                 response
                     .answer()
-                    .filter(told -> told.group().equals(server.group()))
+                    .filter(reply -> reply.group().equals(server.group()))
                     .orElseThrow(
                         () ->
                             new UnavailableException(
@@ -143,6 +145,6 @@ final class Standby {
 
   private <A extends PeerAnswer> CompletableFuture<Response<A>> ask(
       String address, PeerRequest.Expects<A> request, long millis) {
-    return seat.links().call(address, request, settings.scheduler(), millis);
+    return handle.links().call(address, request, settings.scheduler(), millis);
   }
 }

@@ -20,7 +20,7 @@ public final class StoreHash {
     while (true) {
       // Replicas collect at their own pace, so all hash what is left when it is done.
       long watermark = state.store().minRetainedTs();
-      state.store().compact(watermark, () -> state.serving().isClosing());
+      state.store().compact(watermark, () -> state.lifecycle().isClosing());
       try (MvccSnapshot snapshot = state.store().snapshot()) {
         if (state.store().minRetainedTs() == watermark) {
           return result.apply(snapshot.appliedPosition(), sha256(snapshot));

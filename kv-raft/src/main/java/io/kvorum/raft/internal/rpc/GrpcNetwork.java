@@ -49,7 +49,7 @@ public record GrpcNetwork(Dialling dialling, Ticker ticker) implements Network {
 
   @Override
   public void poll() {
-    dialling.look();
+    dialling.poll();
   }
 
   @Override

@@ -63,7 +63,7 @@ final class PeerLink {
   // guarded by lock
   private @Nullable Connection current;
   private long retryAtNanos;
-  private @Nullable String trouble;
+  private @Nullable String problem;
   private @Nullable String end;
 
   /**
@@ -165,7 +165,7 @@ final class PeerLink {
    * Checks whether the connection has died silently, as it does when a host loses its power or a
    * device on the path drops the connection. To be called every now and then.
    */
-  void look() {
+  void poll() {
     Connection connection;
     synchronized (lock) {
       connection = current;
@@ -181,10 +181,10 @@ final class PeerLink {
    * Why the peer could not be reached when it was last asked; empty if it could, or if that was too
    * long ago to tell.
    */
-  Optional<String> trouble() {
+  Optional<String> problem() {
     synchronized (lock) {
       return ticker.nanos() - retryAtNanos < OLD_NEWS_NANOS
-          ? Optional.ofNullable(trouble)
+          ? Optional.ofNullable(problem)
           : Optional.empty();
     }
   }
@@ -231,7 +231,7 @@ final class PeerLink {
               : cause); // a NeverSentException too, of a stream that had ended
     }
     if (!Wire.isCurrent(answer)) {
-      noteTrouble(null);
+      noteError(null);
     }
     return answer;
   }
@@ -248,7 +248,7 @@ final class PeerLink {
         answer instanceof PeerAnswer.OtherNode other
             ? "node " + other.id() + " answers at its address " + address
             : answer instanceof PeerAnswer.OtherHistory ? otherHistory() : null;
-    noteTrouble(stranger);
+    noteError(stranger);
     if (stranger != null) {
       String why = peer + " could not be reached: " + stranger;
       throw new CompletionException(
@@ -264,9 +264,9 @@ final class PeerLink {
     return PeerLinks.OTHER_HISTORY + (probe instanceof PeerRequest.TermProbe ? WAY_BACK : "");
   }
 
-  private void noteTrouble(@Nullable String why) {
+  private void noteError(@Nullable String why) {
     synchronized (lock) {
-      trouble = why;
+      problem = why;
       if (why != null) {
         retryAtNanos = ticker.nanos();
       }
@@ -279,8 +279,8 @@ final class PeerLink {
         throw new NeverSentException(end, null);
       }
       if (current == null) {
-        if (trouble != null && ticker.nanos() - retryAtNanos < 0) {
-          throw new NeverSentException(peer + " could not be reached: " + trouble, null);
+        if (problem != null && ticker.nanos() - retryAtNanos < 0) {
+          throw new NeverSentException(peer + " could not be reached: " + problem, null);
         }
         current = new Connection();
       }
@@ -295,7 +295,7 @@ final class PeerLink {
       }
       current = null;
       retryAtNanos = ticker.nanos() + PAUSE_NANOS;
-      trouble = reason(cause);
+      problem = reason(cause);
     }
     connection.line.fail(cause);
   }

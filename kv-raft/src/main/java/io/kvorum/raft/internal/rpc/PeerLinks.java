@@ -236,7 +236,7 @@ public final class PeerLinks implements Peers, AutoCloseable {
   /** The peers that could not be reached when they were last asked, each with the reason. */
   public SortedMap<String, String> unreachable() {
     SortedMap<String, String> result = new TreeMap<>();
-    links.forEach((peer, link) -> link.trouble().ifPresent(why -> result.put(peer, why)));
+    links.forEach((peer, link) -> link.problem().ifPresent(why -> result.put(peer, why)));
     return result;
   }
 
@@ -244,13 +244,13 @@ public final class PeerLinks implements Peers, AutoCloseable {
    * Looks for connections that have died, and for members that have another address now; to be
    * called every now and then.
    */
-  public void look() {
+  public void poll() {
     network.poll();
     members.get().forEach(this::follow);
     // Also the links that only groups without a replica on this node use.
     Stream.concat(links.values().stream(), shared.values().stream())
         .distinct()
-        .forEach(PeerLink::look);
+        .forEach(PeerLink::poll);
   }
 
   private void follow(String peer, String address) {

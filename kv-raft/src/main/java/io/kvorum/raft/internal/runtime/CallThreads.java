@@ -161,7 +161,7 @@ public final class CallThreads implements UserCode {
             turn.complete(null);
           });
     } catch (RejectedExecutionException e) {
-      turn.completeExceptionally(Serving.closed(node));
+      turn.completeExceptionally(Lifecycle.closed(node));
     }
     return result;
   }

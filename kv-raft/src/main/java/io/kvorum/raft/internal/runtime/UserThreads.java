@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  */
 public final class UserThreads extends ThreadPoolExecutor {
 
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final int MOST_RUNNABLE = 64;
   private static final int IDLE_SECONDS = 10;
 
@@ -100,19 +100,19 @@ public final class UserThreads extends ThreadPoolExecutor {
 
   private void watch() {
     if (watched.compareAndSet(false, true)) {
-      lookAfter(getTaskCount());
+      pollAfter(getTaskCount());
     }
   }
 
   /**
    * @param submitted all tasks up to now
    */
-  private void lookAfter(long submitted) {
+  private void pollAfter(long submitted) {
     long taken = submitted - getQueue().size();
-    scheduler.later(LOOK_NANOS, () -> look(submitted, taken));
+    scheduler.later(POLL_NANOS, () -> poll(submitted, taken));
   }
 
-  private void look(long submittedBefore, long takenBefore) {
+  private void poll(long submittedBefore, long takenBefore) {
     if (getQueue().isEmpty()) {
       shrink();
       watched.set(false);
@@ -127,7 +127,7 @@ public final class UserThreads extends ThreadPoolExecutor {
     if (taken < submittedBefore && taken - takenBefore < size && runnable() < MOST_RUNNABLE) {
       grow(Math.min(most, size + Math.max(1, size / 2)));
     }
-    lookAfter(submitted);
+    pollAfter(submitted);
   }
 
   private long runnable() {

@@ -47,7 +47,7 @@ record Authorization(Identities members, Identities nodes) {
   }
 
   private static boolean hasRight(PeerRequest request, PeerIdentity sender) {
-    if (request instanceof PeerRequest.AskMembers || request instanceof PeerRequest.AskCondition) {
+    if (request instanceof PeerRequest.AskMembers || request instanceof PeerRequest.AskNodeStatus) {
       return true; // by these a replica learns that it was removed
     } else if (request instanceof PeerRequest.Clock || request instanceof PeerRequest.FetchBlob) {
       return sender.may(Right.READ) || sender.may(Right.JOIN); // a newcomer catches up by them

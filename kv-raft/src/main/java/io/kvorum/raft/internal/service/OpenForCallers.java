@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  */
 final class OpenForCallers implements AutoCloseable {
 
-  private static final long LOOK_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long POLL_NANOS = Duration.ofSeconds(10).toNanos();
   private static final long IDLE_NANOS = Duration.ofMinutes(1).toNanos();
   private static final Duration RETRY_AFTER = Duration.ofSeconds(10);
 
@@ -78,7 +78,7 @@ final class OpenForCallers implements AutoCloseable {
     this.limits = limits;
     this.threads = threads;
     this.ticker = scheduler;
-    scheduler.every(LOOK_NANOS, this::closeIdle);
+    scheduler.every(POLL_NANOS, this::closeIdle);
   }
 
   /** Keeps a resource open, and returns its number. */

@@ -113,8 +113,8 @@ final class LeaderTasks {
     CompletableFuture<ResultProto> answer = task.copy();
     scheduler.later(POLL_NANOS, () -> answer.complete(RUNNING));
     return answer.whenComplete(
-        (told, error) -> {
-          if (told == null || !told.getMore()) {
+        (response, error) -> {
+          if (response == null || !response.getMore()) {
             forget(handle);
           }
         });

@@ -223,7 +223,7 @@ final class MigrationScheduler {
   /**
    * Looks for groups that need tidying, and then as {@link #dispatch}. May wait for other nodes.
    */
-  void look() {
+  void poll() {
     if (!closed && catalog.isLedHere()) {
       dispatch();
       RouteTable table = shards.table();

@@ -53,7 +53,7 @@ final class RangeMigration {
   private static final long SHORT_NANOS = Duration.ofMillis(100).toNanos();
 
   private static final int MOST_ROUNDS = 10;
-  private static final Duration PATIENCE_WITH_LOCKS = Duration.ofSeconds(1);
+  private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(1);
   private static final long LOCKED_NANOS = Duration.ofMillis(5).toNanos();
 
   /** How many entries are under way while nothing has to come in order. */
@@ -218,18 +218,18 @@ final class RangeMigration {
 
   /* Transactions that were prepared before the range was closed may still commit in it. */
   private long give() {
-    Deadline patience = from.scheduler().deadline(PATIENCE_WITH_LOCKS);
+    Deadline timeout = from.scheduler().deadline(LOCK_TIMEOUT);
     while (true) {
       try {
         return step(from, Step.GIVE, 0);
       } catch (KeyLockedException e) {
-        awaitUnlock(e, patience);
+        awaitUnlock(e, timeout);
       }
     }
   }
 
-  private void awaitUnlock(KeyLockedException locked, Deadline patience) {
-    if (patience.hasPassed()) {
+  private void awaitUnlock(KeyLockedException locked, Deadline timeout) {
+    if (timeout.hasPassed()) {
       throw locked;
     }
     from.scheduler().pause(LOCKED_NANOS, "while a transaction locked a key of the range");

@@ -36,7 +36,7 @@ record RangeSample(
   static final long SAMPLE_BYTES = 256 << 10;
 
   /** How often a sample is measured while it is read. */
-  private static final int LOOKS = 16;
+  private static final int POLLS = 16;
 
   /** The end of a stratum is sought in so many bytes behind the common prefix of two keys. */
   private static final int DIGITS = 256;
@@ -75,19 +75,19 @@ record RangeSample(
       Deadline deadline) {
     byte[] first = null;
     long read = 0;
-    long nextLook = sampleBytes / LOOKS;
+    long nextPoll = sampleBytes / POLLS;
     while (cursor.next()) {
       if (deadline.hasPassed()) {
         throw new UnavailableException("not all keys could be read in time", null);
       }
       byte[] key = cursor.key();
       first = first == null ? key : first;
-      if (last != null && read >= nextLook) {
-        nextLook = read + sampleBytes / LOOKS;
+      if (last != null && read >= nextPoll) {
+        nextPoll = read + sampleBytes / POLLS;
         long sampled = between(first, key);
         if (sampled >= sampleBytes) {
           long skipped = Math.min(stratum - sampled, between(key, last));
-          if (skipped < sampleBytes / LOOKS) {
+          if (skipped < sampleBytes / POLLS) {
             return key;
           }
           byte[] end = keyBehind(key, last, skipped);
@@ -115,7 +115,7 @@ record RangeSample(
       long missing = bytes - between(from, middle);
       if (missing <= 0) {
         high = middle;
-      } else if (missing > sampleBytes / LOOKS) {
+      } else if (missing > sampleBytes / POLLS) {
         low = middle;
       } else {
         return middle;

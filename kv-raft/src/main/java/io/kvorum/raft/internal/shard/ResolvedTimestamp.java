@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ResolvedTimestamp {
 
-  private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final TimestampPush pushes;
@@ -60,7 +60,7 @@ final class ResolvedTimestamp {
     }
     CompletableFuture<Void> unused =
         CompletableFuture.anyOf(all)
-            .thenRun(() -> scheduler.later(PATIENCE_NANOS, () -> hurry(each, ts)));
+            .thenRun(() -> scheduler.later(TIMEOUT_NANOS, () -> hurry(each, ts)));
     CompletableFuture<Long> unusedEnd =
         reached.whenComplete((value, error) -> each.values().forEach(one -> one.cancel(false)));
     return reached;
@@ -79,7 +79,8 @@ final class ResolvedTimestamp {
             Object unused =
                 CompletableFuture.completedFuture(shard)
                     .thenCompose(same -> same.access().pauses().closeTimestamp())
-                    .handle((told, error) -> told != null && take(shard, told, ts, wait))
+                    .handle(
+                        (response, error) -> response != null && take(shard, response, ts, wait))
                     .thenCompose(
                         isClosed ->
                             isClosed || wait.isDone()
@@ -92,16 +93,19 @@ final class ResolvedTimestamp {
   }
 
   /* False if the leader's clock is behind the timestamp. */
-  private boolean take(Shard shard, PeerAnswer.Closed told, long ts, CompletableFuture<Long> wait) {
-    if (told.extend(told.lastCommitTs()) < ts) {
+  private boolean take(
+      Shard shard, PeerAnswer.Closed response, long ts, CompletableFuture<Long> wait) {
+    if (response.extend(response.lastCommitTs()) < ts) {
       return false;
     }
-    CompletableFuture<Long> readable = shard.access().awaitTimestamp(told.lastCommitTs());
+    CompletableFuture<Long> readable = shard.access().awaitTimestamp(response.lastCommitTs());
     CompletableFuture<Void> unused =
         readable.thenRun(
             () -> {
               closed.merge(
-                  shard.name(), told, (old, next) -> old.closedTs() > next.closedTs() ? old : next);
+                  shard.name(),
+                  response,
+                  (old, next) -> old.closedTs() > next.closedTs() ? old : next);
               wait.complete(ts);
             });
     CompletableFuture<Long> unusedEnd = wait.whenComplete((value, error) -> readable.cancel(false));

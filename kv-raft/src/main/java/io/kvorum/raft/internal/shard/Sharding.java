@@ -96,7 +96,7 @@ public final class Sharding {
         new Shards(first.router(), catalog, replicas, elsewhere, numbers, first.watches());
     this.firstRoutes = new CatalogRoutes(shards, first.router(), first.watches(), true);
     this.nodeKv = firstRoutes.router().client(timeout);
-    this.tasks = new RangeTasks(first.server().self(), shards, first.seat().links());
+    this.tasks = new RangeTasks(first.server().self(), shards, first.handle().links());
     this.migrations = new MigrationScheduler(first.server().self(), shards, tasks);
     this.scheduler = scheduler;
     this.threads = threads;
@@ -115,7 +115,7 @@ public final class Sharding {
    */
   public void start() {
     repeat(this::sweep); // apart: a poll waits for each group that is lost
-    repeat(this::look);
+    repeat(this::poll);
     started = true;
   }
 
@@ -175,11 +175,11 @@ public final class Sharding {
     }
   }
 
-  private void look() {
+  private void poll() {
     boolean unused = firstRoutes.isSpread(0);
     if (catalog.load().isPresent()) {
 
-      migrations.look();
+      migrations.poll();
     }
   }
 
@@ -308,8 +308,8 @@ public final class Sharding {
    *
    * @param leaders spreads the leaders first, and returns the problems that remain
    */
-  public void balance(Duration patience, Function<Deadline, List<String>> leaders) {
-    Deadline deadline = scheduler.deadline(patience);
+  public void balance(Duration maxWait, Function<Deadline, List<String>> leaders) {
+    Deadline deadline = scheduler.deadline(maxWait);
     Object unused = catalog.awaitNewest(deadline);
     new Balancing(shards, migrations, tasks, deadline).run(leaders.apply(deadline));
   }
@@ -374,8 +374,8 @@ public final class Sharding {
   }
 
   /** See {@link io.kvorum.raft.KvGroups#retire}. */
-  public void retire(String group, Duration patience) {
-    Deadline deadline = scheduler.deadline(patience);
+  public void retire(String group, Duration maxWait) {
+    Deadline deadline = scheduler.deadline(maxWait);
     first.writes().awaitLevel(Request.PLACEMENT_LEVEL, deadline);
     new Retirement(shards, group, deadline).run();
   }
@@ -408,8 +408,8 @@ public final class Sharding {
   }
 
   /** Moves keys to a group, see {@link io.kvorum.raft.KvGroups#move}. */
-  public void move(KeyRange keys, String group, Duration patience) {
-    migrations.move(keys, group, scheduler.deadline(patience));
+  public void move(KeyRange keys, String group, Duration maxWait) {
+    migrations.move(keys, group, scheduler.deadline(maxWait));
   }
 
   /** The catalog of placement, as far as this node knows. Asks no other node. */

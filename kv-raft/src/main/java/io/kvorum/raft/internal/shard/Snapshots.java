@@ -53,7 +53,7 @@ final class Snapshots {
   private static final Duration STEP = Duration.ofSeconds(5);
 
   /** A round that has taken this long makes no further attempt without holding up writers. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** A pause that is not ended lasts for this time, plus the time of a fixed number of attempts. */
   private static final Duration SHORTEST_PAUSE = Duration.ofMillis(500);
@@ -301,7 +301,7 @@ final class Snapshots {
     private CompletableFuture<Map<String, Long>> again(Map<String, Long> first, long tookNanos) {
       fastestNanos = Math.min(fastestNanos, tookNanos);
       boolean isPaused = !pauses.isEmpty();
-      if (++attempts < ATTEMPTS && (isPaused || nanos() - began < PATIENCE_NANOS)) {
+      if (++attempts < ATTEMPTS && (isPaused || nanos() - began < TIMEOUT_NANOS)) {
         return attempt(first);
       } else if (!isPaused) {
         return nodes == null ? paused() : throughNode(nodes);

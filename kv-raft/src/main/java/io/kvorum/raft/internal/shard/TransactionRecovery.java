@@ -88,7 +88,7 @@ final class TransactionRecovery {
   private void tellParticipants(
       GroupClient coordinator, TransactionId id, TransactionState.Ended end) {
     Deadline deadline = ticker.deadline(TIMEOUT);
-    List<CompletableFuture<Long>> told =
+    List<CompletableFuture<Long>> response =
         end.participants().stream()
             .filter(number -> !isRetired.test(number)) // its part had ended before its keys left
             .map(this::replica)
@@ -99,7 +99,7 @@ final class TransactionRecovery {
                         : LockResolver.tell(participant.get(), id, end.isCommitted(), deadline))
             .toList();
     CompletableFuture<Void> unused =
-        CompletableFuture.allOf(told.toArray(CompletableFuture<?>[]::new))
+        CompletableFuture.allOf(response.toArray(CompletableFuture<?>[]::new))
             .thenRun(
                 () -> {
                   Object unusedEnd =

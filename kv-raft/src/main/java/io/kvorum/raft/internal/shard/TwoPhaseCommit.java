@@ -62,7 +62,7 @@ final class TwoPhaseCommit {
   static final Duration SETTLE = Duration.ofSeconds(10);
 
   /** How long a caller that needs no timestamp waits at most for participants that are away. */
-  private static final long PATIENCE_MILLIS = 500;
+  private static final long TIMEOUT_MILLIS = 500;
 
   /** In this time a group ends many transactions. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
@@ -415,7 +415,7 @@ final class TwoPhaseCommit {
             ? deadline
             : coordinator.scheduler().deadline(SETTLE);
     coordinator.writes().noteOwn(decidedTs);
-    List<CompletableFuture<Long>> told = new ArrayList<>();
+    List<CompletableFuture<Long>> commits = new ArrayList<>();
     CompletableFuture<Long> highest = CompletableFuture.completedFuture(decidedTs);
     for (Shard shard : participants) {
       CompletableFuture<Long> committed =
@@ -425,14 +425,14 @@ final class TwoPhaseCommit {
                     shard.writes().noteOwn(ts);
                     return ts;
                   });
-      told.add(committed);
+      commits.add(committed);
       if (!partOf(shard).writesNothing()) {
         highest = highest.thenCombine(committed, Math::max);
       }
     }
     sent.complete(true);
     underWay.add(
-        CompletableFuture.allOf(told.toArray(CompletableFuture<?>[]::new))
+        CompletableFuture.allOf(commits.toArray(CompletableFuture<?>[]::new))
             .thenRun(() -> settled.add(coordinator, id)));
     return highest;
   }
@@ -459,7 +459,7 @@ final class TwoPhaseCommit {
         .completeOnTimeout(
             whole.exceptionally(error -> decided),
             decided,
-            Math.min(PATIENCE_MILLIS, deadline.remainingMillis() / 2),
+            Math.min(TIMEOUT_MILLIS, deadline.remainingMillis() / 2),
             TimeUnit.MILLISECONDS);
   }
 

@@ -60,7 +60,7 @@ public final class DiskReserve {
    * @throws DiskFullException if less than the reserve is left
    */
   public void check() {
-    look();
+    poll();
     if (low) {
       throw new DiskFullException(
           "the disk of replica "
@@ -106,7 +106,7 @@ public final class DiskReserve {
   }
 
   /** Reads the free space, unless another caller has just done so. */
-  public void look() {
+  public void poll() {
     long now = ticker.nanos();
     long next = nextReading.get();
     if (now - next >= 0 && nextReading.compareAndSet(next, now + READING_NANOS)) {

@@ -66,7 +66,7 @@ final class ProposalBatcher {
    * MiB, because an entry becomes one array on every follower, and G1 gives an array that is longer
    * than its region, which is a MiB in a small heap, a second region for itself.
    */
-  static final int GROUP_BYTES = 1_000_000;
+  static final int BATCH_BYTES = 1_000_000;
 
   private final Function<ProposalGate, CompletableFuture<Reply>> proposer;
   private final Scheduler scheduler;
@@ -191,27 +191,27 @@ final class ProposalBatcher {
       }
       proposing = true;
     }
-    List<Member> group = next();
-    while (!group.isEmpty()) {
-      propose(group);
-      group = next();
+    List<Member> batch = next();
+    while (!batch.isEmpty()) {
+      propose(batch);
+      batch = next();
     }
   }
 
   /* Taken members that fit into one entry; empty when there are none, or they wait for more. */
   private synchronized List<Member> next() {
-    List<Member> group = nextThatPasses();
-    if (group.isEmpty() && pauses == 0) {
-      group = nextOfAll();
+    List<Member> batch = nextThatPasses();
+    if (batch.isEmpty() && pauses == 0) {
+      batch = nextOfAll();
     }
-    if (group.isEmpty()) {
+    if (batch.isEmpty()) {
       proposing = false;
     } else {
       outstanding++;
-      commandsUnderWay += group.size();
+      commandsUnderWay += batch.size();
       lastProposed = scheduler.nanos();
     }
-    return group;
+    return batch;
   }
 
   private List<Member> nextThatPasses() {
@@ -225,14 +225,14 @@ final class ProposalBatcher {
   }
 
   private List<Member> nextOfAll() {
-    List<Member> group = new ArrayList<>();
+    List<Member> batch = new ArrayList<>();
     long bytes = 0;
     boolean ready = isWorthAnEntry();
-    while (ready && !waiting.isEmpty() && group.size() < MAX_COMMANDS) {
+    while (ready && !waiting.isEmpty() && batch.size() < MAX_COMMANDS) {
       int size = sizeOf(waiting.element());
-      if (!group.isEmpty()
+      if (!batch.isEmpty()
           && (bytes + size > maxBytes
-              || !group.get(0).command().canJoin()
+              || !batch.get(0).command().canJoin()
               || !waiting.element().command().canJoin())) {
         break;
       }
@@ -240,10 +240,10 @@ final class ProposalBatcher {
       waitingBytes -= size;
       if (member.take()) {
         bytes += size;
-        group.add(member);
+        batch.add(member);
       }
     }
-    return group;
+    return batch;
   }
 
   private boolean isWorthAnEntry() {
@@ -276,19 +276,19 @@ final class ProposalBatcher {
     proposeNext();
   }
 
-  private void propose(List<Member> group) {
+  private void propose(List<Member> batch) {
     long began = scheduler.nanos();
     GatedCommand proposal =
-        new GatedCommand(CommandPart.join(group.stream().map(Member::command).toList()), scheduler);
+        new GatedCommand(CommandPart.join(batch.stream().map(Member::command).toList()), scheduler);
     CompletableFuture<Void> unused =
         proposer
             .apply(proposal)
             .handle(
                 (reply, error) -> {
                   try {
-                    answer(group, proposal, began, reply, error);
+                    answer(batch, proposal, began, reply, error);
                   } finally {
-                    done(group.size());
+                    done(batch.size());
                   }
                   return null;
                 });
@@ -313,42 +313,42 @@ final class ProposalBatcher {
   }
 
   private void answer(
-      List<Member> group,
+      List<Member> batch,
       GatedCommand proposal,
       long began,
       @Nullable Reply reply,
       @Nullable Throwable error) {
-    Throwable trouble = unwrap(error);
+    Throwable failure = unwrap(error);
     if (reply != null) {
-      EntryTimes times = proposal.times(group.get(0).begun());
+      EntryTimes times = proposal.times(batch.get(0).begun());
       succeeded(began, times);
-      CallThreads.together(() -> answer(group, reply, times));
+      CallThreads.together(() -> answer(batch, reply, times));
       if (times != null) {
         observer.accept(times);
       }
     } else if (proposal.passed()) {
-      group.forEach(member -> member.lost(trouble));
-    } else if (trouble instanceof RaftGroup.CommandRefusedException && group.size() > 1) {
+      batch.forEach(member -> member.lost(failure));
+    } else if (failure instanceof RaftGroup.CommandRefusedException && batch.size() > 1) {
       // The state machine refuses one of the commands; the others must not fail with it.
       synchronized (this) {
-        outstanding += group.size();
-        commandsUnderWay += group.size();
+        outstanding += batch.size();
+        commandsUnderWay += batch.size();
       }
-      group.forEach(member -> propose(List.of(member)));
+      batch.forEach(member -> propose(List.of(member)));
     } else {
-      group.forEach(member -> member.refused(trouble));
+      batch.forEach(member -> member.refused(failure));
     }
   }
 
-  private static void answer(List<Member> group, Reply reply, @Nullable EntryTimes times) {
-    if (group.size() == 1) {
-      group.get(0).applied(reply, times);
+  private static void answer(List<Member> batch, Reply reply, @Nullable EntryTimes times) {
+    if (batch.size() == 1) {
+      batch.get(0).applied(reply, times);
       return;
     }
     List<Outcome> outcomes = reply.outcomes();
-    for (int i = 0; i < group.size(); i++) {
+    for (int i = 0; i < batch.size(); i++) {
       List<Outcome> own = i < outcomes.size() ? outcomes.subList(i, i + 1) : List.of();
-      group.get(i).applied(new Reply(reply.position(), reply.alreadyApplied(), own), times);
+      batch.get(i).applied(new Reply(reply.position(), reply.alreadyApplied(), own), times);
     }
   }
 

@@ -37,7 +37,7 @@ public record ReserveGate(DiskReserve reserve, ToLongFunction<KeyRange> storedBy
     if (kind.isUrgent()) {
       return;
     }
-    reserve.look();
+    reserve.poll();
     if (!reserve.isLow()) {
       return;
     }

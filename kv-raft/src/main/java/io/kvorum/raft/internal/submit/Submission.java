@@ -165,7 +165,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   /** Checks whether the current attempt hangs at a replica that does not lead any more. */
-  void look(Optional<String> leader) {
+  void poll(Optional<String> leader) {
     if (progress.leave(leader)) {
       attempt();
     }
@@ -327,7 +327,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     String cause =
         route
             .absence()
-            .orElse(route.leader().isEmpty() ? "no leader is known" : progress.trouble());
+            .orElse(route.leader().isEmpty() ? "no leader is known" : progress.problem());
     KvException unused =
         end(
             new UnavailableException(

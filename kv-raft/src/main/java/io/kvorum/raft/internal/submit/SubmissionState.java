@@ -23,7 +23,7 @@ final class SubmissionState {
   private boolean begun; // the current attempt
   private boolean doubt; // an earlier attempt may be in a log
   private boolean settled;
-  private String trouble = "the leader did not answer";
+  private String problem = "the leader did not answer";
   private int retries;
 
   // ---- the number ----------------------------------------------------------------------------
@@ -99,7 +99,7 @@ final class SubmissionState {
     }
     end();
     doubt = true;
-    trouble = attempt.leader().get() + " was asked, and does not lead any more";
+    problem = attempt.leader().get() + " was asked, and does not lead any more";
     return true;
   }
 
@@ -110,13 +110,13 @@ final class SubmissionState {
 
   /** Records why the submission has to wait, and returns for how long. */
   synchronized long pauseFor(String why, Scheduler scheduler) {
-    trouble = why;
+    problem = why;
     return scheduler.backoffNanos(BACKOFF, retries++);
   }
 
   /** Why the submission had to wait the last time. */
-  synchronized String trouble() {
-    return trouble;
+  synchronized String problem() {
+    return problem;
   }
 
   // ---- the end -------------------------------------------------------------------------------

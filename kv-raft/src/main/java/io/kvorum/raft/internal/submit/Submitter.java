@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Submitter {
 
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final LeaderRoute route;
   private final Scheduler scheduler;
@@ -48,7 +48,7 @@ public final class Submitter {
   private final int maxCommandBytes;
   private final OpenCalls<Submission> open;
 
-  private final AtomicBoolean looks = new AtomicBoolean();
+  private final AtomicBoolean polls = new AtomicBoolean();
 
   private volatile @Nullable Supplier<KvException> stopped;
 
@@ -73,7 +73,7 @@ public final class Submitter {
     this.inFlight = new InFlight(budget.inFlight);
     this.delayed = new InFlight(budget.delayed);
     this.groups =
-        new ProposalBatcher(route::propose, scheduler, ProposalBatcher.GROUP_BYTES, observer);
+        new ProposalBatcher(route::propose, scheduler, ProposalBatcher.BATCH_BYTES, observer);
     this.sessions = new WriteSessions(this::beside, scheduler, sessionTimeToLive, scheduler::nanos);
     this.turns = new Turns(route, scheduler);
     this.maxCommandBytes = maxCommandBytes;
@@ -205,7 +205,7 @@ public final class Submitter {
 
   private Submission start(Submission submission) {
     submission.start();
-    lookLater();
+    pollLater();
     Supplier<KvException> reason = stopped;
     if (reason != null) {
       submission.stop(reason.get());
@@ -214,18 +214,18 @@ public final class Submitter {
   }
 
   /* Only while something is under way. */
-  private void lookLater() {
-    if (!looks.get() && !looks.getAndSet(true)) {
-      scheduler.later(LOOK_NANOS, this::look);
+  private void pollLater() {
+    if (!polls.get() && !polls.getAndSet(true)) {
+      scheduler.later(POLL_NANOS, this::poll);
     }
   }
 
-  private void look() {
+  private void poll() {
     Optional<String> leader = route.leader();
-    open.all().forEach(submission -> submission.look(leader));
-    looks.set(false); // first: a later submission schedules its own check
+    open.all().forEach(submission -> submission.poll(leader));
+    polls.set(false); // first: a later submission schedules its own check
     if (!open.isEmpty()) {
-      lookLater();
+      pollLater();
     }
   }
 

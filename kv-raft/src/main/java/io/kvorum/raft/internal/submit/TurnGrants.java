@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class TurnGrants {
 
   /** How long a node waits for a grant. */
-  private static final long PATIENCE_NANOS = 3 * Turns.LONGEST_NANOS;
+  private static final long TIMEOUT_NANOS = 3 * Turns.LONGEST_NANOS;
 
   /** How long a key counts as contended after a node has lost in its own turn. */
   private static final long CONTENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -87,7 +87,7 @@ final class TurnGrants {
     long number = scheduler.random().nextLong();
     Runnable end = () -> tell(leader, new PeerRequest.Turn(Step.END, number, key));
     CompletableFuture<Runnable> granted = new CompletableFuture<>();
-    Future<?> late = scheduler.after(PATIENCE_NANOS, () -> granted.complete(end));
+    Future<?> late = scheduler.after(TIMEOUT_NANOS, () -> granted.complete(end));
     CompletableFuture<PeerAnswer> unused =
         ask(leader, new PeerRequest.Turn(Step.TAKE, number, key, scheduler.nanos() - since))
             .whenComplete(
@@ -191,11 +191,11 @@ final class TurnGrants {
     }
   }
 
-  /* A host that is paused or lost ends no connection, but it waits no longer than its patience. */
+  /* A host that is paused or lost ends no connection, but it waits no longer than its timeout. */
   private List<Asked> removeAbandoned(Requests all) {
     long now = scheduler.nanos();
     List<Asked> abandoned =
-        all.open.values().stream().takeWhile(one -> now - one.arrived() >= PATIENCE_NANOS).toList();
+        all.open.values().stream().takeWhile(one -> now - one.arrived() >= TIMEOUT_NANOS).toList();
     abandoned.forEach(one -> all.open.remove(one.number()));
     return abandoned;
   }

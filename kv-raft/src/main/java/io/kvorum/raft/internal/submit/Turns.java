@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Lets the transactions of one group take turns on contended keys. Turns only avoid conflicts; no
  * result depends on them. Thread-safe; never blocks.
  *
- * <p>Invariants: (1) every place is reached, in a turn or out of it, by the end of its patience;
+ * <p>Invariants: (1) every place is reached, in a turn or out of it, by the end of its timeout;
  * (2) the oldest call of a queue is served first; (3) no turn holds up others for longer than
  * {@link #LONGEST_NANOS}; (4) nothing is kept of a key without callers.
  */
@@ -102,9 +102,9 @@ public final class Turns {
    *
    * @param since when its call began, as System.nanoTime
    * @param takesPending whether it can run on top of writes that are not committed yet
-   * @param patienceNanos after this time the caller goes on out of turn
+   * @param timeoutNanos after this time the caller goes on out of turn
    */
-  public Place join(byte[] key, long since, boolean takesPending, long patienceNanos) {
+  public Place join(byte[] key, long since, boolean takesPending, long timeoutNanos) {
     ByteString wanted = ByteString.copyFrom(key);
     Place place;
     boolean isFirst;
@@ -116,7 +116,7 @@ public final class Turns {
       }
       isFirst = !queues.containsKey(wanted);
       queues.computeIfAbsent(wanted, k -> new TreeSet<>(OLDEST_FIRST)).add(place);
-      place.impatience = scheduler.after(patienceNanos, place::stepOut);
+      place.timeout = scheduler.after(timeoutNanos, place::stepOut);
     }
     if (isFirst) {
       askForTurn(wanted, since);
@@ -156,7 +156,7 @@ public final class Turns {
     private final boolean takesPending;
     private final CompletableFuture<@Nullable Pending> reached = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Submitted> left = new CompletableFuture<>();
-    private @Nullable Future<?> impatience; // guarded by Turns.this
+    private @Nullable Future<?> timeout; // guarded by Turns.this
 
     private Place(ByteString key, long since, long number, boolean takesPending) {
       this.key = key;
@@ -199,7 +199,7 @@ public final class Turns {
 
     private boolean dequeue() {
       synchronized (Turns.this) {
-        cancel(impatience);
+        cancel(timeout);
         NavigableSet<Place> queue = queues.get(key);
         return queue != null && queue.remove(this);
       }

@@ -269,9 +269,9 @@ public final class WriteSessions {
    * the others expire by themselves.
    *
    * @param reason the exception for later callers that ask for a number
-   * @param patience how long to wait for that
+   * @param maxWait how long to wait for that
    */
-  public void close(Supplier<KvException> reason, Duration patience) {
+  public void close(Supplier<KvException> reason, Duration maxWait) {
     List<NumberedSession> ends = new ArrayList<>();
     synchronized (this) {
       closed = reason;
@@ -284,10 +284,10 @@ public final class WriteSessions {
     }
     CompletableFuture<?>[] all =
         ends.stream()
-            .map(session -> submit(new Request.CloseSession(session.id()), patience))
+            .map(session -> submit(new Request.CloseSession(session.id()), maxWait))
             .toArray(CompletableFuture<?>[]::new);
     try {
-      CompletableFuture.allOf(all).get(patience.toNanos(), TimeUnit.NANOSECONDS);
+      CompletableFuture.allOf(all).get(maxWait.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {

@@ -30,7 +30,7 @@ public final class Dialling {
   private final List<ClientInterceptor> taps;
   private final Set<String> plain = ConcurrentHashMap.newKeySet();
   private volatile Runnable changed = () -> {};
-  private volatile long lookedNanos = Ticker.SYSTEM.nanos() - PERIOD_NANOS;
+  private volatile long polledNanos = Ticker.SYSTEM.nanos() - PERIOD_NANOS;
 
   private Dialling(@Nullable Tls tls, boolean fallsBack, List<ClientInterceptor> taps) {
     this.taps = taps;
@@ -82,11 +82,11 @@ public final class Dialling {
   }
 
   /** Checks the certificates; to be called every now and then. */
-  public void look() {
+  public void poll() {
     long now = Ticker.SYSTEM.nanos();
-    if (tls != null && now - lookedNanos > PERIOD_NANOS) {
-      lookedNanos = now;
-      tls.look();
+    if (tls != null && now - polledNanos > PERIOD_NANOS) {
+      polledNanos = now;
+      tls.poll();
     }
   }
 

@@ -86,9 +86,9 @@ public final class NewConnection extends ChannelInboundHandlerAdapter {
       context.executor().execute(() -> refuse(context, why));
       return;
     }
-    long patience = port.limits().millis();
+    long timeout = port.limits().millis();
     var unused =
-        context.executor().schedule(() -> endSilence(context), patience, TimeUnit.MILLISECONDS);
+        context.executor().schedule(() -> endSilence(context), timeout, TimeUnit.MILLISECONDS);
   }
 
   private void endSilence(ChannelHandlerContext context) {

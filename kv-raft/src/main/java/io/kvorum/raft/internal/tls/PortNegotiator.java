@@ -25,7 +25,7 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
 
   /* Each member has a handful of connections, and they may all come back at once. */
   private static final int MOST_NEWCOMERS = 256;
-  private static final long PATIENCE_MILLIS = 30_000;
+  private static final long TIMEOUT_MILLIS = 30_000;
   private static final long HANDSHAKE_SECONDS = 10;
   private static final long KEEPALIVE_SECONDS = 60;
 
@@ -54,7 +54,7 @@ public final class PortNegotiator implements InternalProtocolNegotiator.Protocol
   public static void install(
       NettyServerBuilder server, @Nullable Tls tls, boolean takesPlainText, int longestMessage) {
     long bytes = BYTES_BEFORE_CALL + (takesPlainText ? longestMessage : 0);
-    NewConnection.Limits limits = new NewConnection.Limits(MOST_NEWCOMERS, bytes, PATIENCE_MILLIS);
+    NewConnection.Limits limits = new NewConnection.Limits(MOST_NEWCOMERS, bytes, TIMEOUT_MILLIS);
     server
         .protocolNegotiator(new PortNegotiator(tls, takesPlainText, limits))
         // Frees connections whose other end is gone. Clients of gRPC take any number of pings.

@@ -115,7 +115,7 @@ public final class Tls {
    * Looks for new files, and logs what needs an operator: files that cannot be used, and a
    * certificate that expires soon. To be called every now and then.
    */
-  public synchronized void look() {
+  public synchronized void poll() {
     Optional<String> now = problem.get();
     // Only a state on which two polls agree: between them the last of three files may have been
     // written.

@@ -17,11 +17,11 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.protocol.Refusal;
-import io.kvorum.raft.internal.raft.Conditions;
 import io.kvorum.raft.internal.raft.MembersChange;
+import io.kvorum.raft.internal.raft.NodeStatuses;
 import io.kvorum.raft.internal.remote.CallEffect;
 import io.kvorum.raft.internal.remote.LeaderCache;
-import io.kvorum.raft.internal.remote.LeaderCache.Told;
+import io.kvorum.raft.internal.remote.LeaderCache.MembersReply;
 import io.kvorum.raft.internal.remote.RemoteReplica;
 import io.kvorum.raft.internal.remote.TlsHint;
 import io.kvorum.raft.internal.rpc.GrpcNetwork;
@@ -104,9 +104,9 @@ public final class AdminClient implements AutoCloseable {
     this.name = name;
     this.scheduler = scheduler.open("admin");
     this.change =
-        new MembersChange(this::ask, member -> askCondition(member.address()), this.scheduler);
+        new MembersChange(this::ask, member -> askStatus(member.address()), this.scheduler);
     this.first = new View(null, null);
-    this.scheduler.every(Keepalive.PERIOD_NANOS, first.links::look);
+    this.scheduler.every(Keepalive.PERIOD_NANOS, first.links::poll);
   }
 
   // ---- members ---------------------------------------------------------------------------------
@@ -118,15 +118,15 @@ public final class AdminClient implements AutoCloseable {
    * @throws UnavailableException if none of the addresses answers in time
    */
   public SortedMap<String, GroupMember> members() {
-    return Conditions.addTo(
+    return NodeStatuses.addTo(
             view().leaderOrContact().view().members(),
-            member -> askCondition(member.address()),
+            member -> askStatus(member.address()),
             scheduler)
         .join();
   }
 
-  private CompletableFuture<PeerAnswer> askCondition(String address) {
-    return view().links.ask(address, new PeerRequest.AskCondition());
+  private CompletableFuture<PeerAnswer> askStatus(String address) {
+    return view().links.ask(address, new PeerRequest.AskNodeStatus());
   }
 
   /** See {@link io.kvorum.raft.KvNode#addMember}. */
@@ -150,11 +150,11 @@ public final class AdminClient implements AutoCloseable {
    */
   private CompletableFuture<PeerAnswer> ask(PeerRequest request) {
     try {
-      Told told = view().leaderOrContact();
-      if (!told.isOfLeader()) {
+      MembersReply reply = view().leaderOrContact();
+      if (!reply.isOfLeader()) {
         throw new UnavailableException("the group has no leader", null);
       }
-      return view().links.ask(told.node(), request);
+      return view().links.ask(reply.node(), request);
     } catch (UnavailableException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -171,9 +171,9 @@ public final class AdminClient implements AutoCloseable {
 
   /** Which group holds which keys, in the order of the keys; none while no routes are defined. */
   public Ranges ranges() {
-    ResultProto told = call(CallEffect.READS, CallProto.newBuilder().setRanges(true));
+    ResultProto reply = call(CallEffect.READS, CallProto.newBuilder().setRanges(true));
     return new Ranges(
-        told.getRangesList().stream()
+        reply.getRangesList().stream()
             .map(
                 range ->
                     new RoutedRange(
@@ -181,7 +181,7 @@ public final class AdminClient implements AutoCloseable {
                         range.getGroup(),
                         range.hasLeader() ? Optional.of(range.getLeader()) : Optional.empty()))
             .toList(),
-        told.getText());
+        reply.getText());
   }
 
   /** See {@link io.kvorum.raft.KvGroups#move}. */
@@ -386,26 +386,26 @@ public final class AdminClient implements AutoCloseable {
     }
 
     /** The first node that answers, beginning with the given addresses. */
-    Told contact() {
+    MembersReply contact() {
       Deadline search = scheduler.deadline(timeout.compareTo(SEARCH) < 0 ? timeout : SEARCH);
       while (true) {
-        Optional<Told> told = cache.askFirst().join();
-        if (told.isPresent()) {
-          return told.get();
+        Optional<MembersReply> reply = cache.askFirst().join();
+        if (reply.isPresent()) {
+          return reply.get();
         }
-        Map<String, String> troubles = cache.troubles();
-        if (search.hasPassed() || !troubles.containsValue(LeaderCache.NO_ANSWER)) {
+        Map<String, String> errors = cache.errors();
+        if (search.hasPassed() || !errors.containsValue(LeaderCache.NO_ANSWER)) {
           throw new UnavailableException(
               addresses.stream()
-                  .map(address -> address + " (" + troubles.get(address) + ")")
+                  .map(address -> address + " (" + errors.get(address) + ")")
                   .collect(Collectors.joining(", ", "no member of a group answers at ", "")),
               null);
         }
       }
     }
 
-    Told leaderOrContact() {
-      Told contact = contact();
+    MembersReply leaderOrContact() {
+      MembersReply contact = contact();
       return contact.isOfLeader()
           ? contact
           : cache.askLeader(contact.view()).join().orElse(contact);

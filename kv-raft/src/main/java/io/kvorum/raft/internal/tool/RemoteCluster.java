@@ -168,7 +168,7 @@ public final class RemoteCluster implements AutoCloseable {
             contact,
             known::millis,
             marksLeased);
-    scheduler.every(Keepalive.PERIOD_NANOS, this::look);
+    scheduler.every(Keepalive.PERIOD_NANOS, this::poll);
   }
 
   private static Start begin(ClientSettings settings) {
@@ -179,7 +179,7 @@ public final class RemoteCluster implements AutoCloseable {
     PeerLinks links =
         PeerLinks.ofClient(
             Map::of, settings.network(), LONGEST_ANSWER_BYTES, RemoteReplica.TIMEOUT);
-    scheduler.every(Keepalive.PERIOD_NANOS, links::look);
+    scheduler.every(Keepalive.PERIOD_NANOS, links::poll);
     return new Start(id, settings, scheduler, links, null);
   }
 
@@ -241,8 +241,8 @@ public final class RemoteCluster implements AutoCloseable {
   }
 
   /* Also while no call is made: the members may be replaced one by one, the seeds among them. */
-  private void look() {
-    groups().forEach(RemoteGroup::look);
+  private void poll() {
+    groups().forEach(RemoteGroup::poll);
     CatalogRoutes followed = routes;
     RemoteGroup catalog = first;
     if (catalog != null && groups().stream().anyMatch(RemoteGroup::isInUse)) {

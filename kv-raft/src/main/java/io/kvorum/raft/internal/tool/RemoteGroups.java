@@ -68,14 +68,14 @@ final class RemoteGroups implements GroupsArchiver.Groups {
 
   @Override
   public Moment moment(Deadline deadline) {
-    ResultProto told = node.ask(CallProto.newBuilder().setMoment(true));
-    hosted = told.getFactsMap().keySet();
-    return new Moment(told.getTimestamp(), told.getOldest(), routed(told));
+    ResultProto response = node.ask(CallProto.newBuilder().setMoment(true));
+    hosted = response.getFactsMap().keySet();
+    return new Moment(response.getTimestamp(), response.getOldest(), routed(response));
   }
 
-  private static SortedSet<String> routed(ResultProto told) {
-    SortedSet<String> names = new TreeSet<>(told.getFactsMap().keySet());
-    names.removeIf(name -> told.getFactsOrThrow(name).isEmpty());
+  private static SortedSet<String> routed(ResultProto response) {
+    SortedSet<String> names = new TreeSet<>(response.getFactsMap().keySet());
+    names.removeIf(name -> response.getFactsOrThrow(name).isEmpty());
     names.forEach(GroupFolder::checkName); // each becomes the name of a directory
     return names;
   }

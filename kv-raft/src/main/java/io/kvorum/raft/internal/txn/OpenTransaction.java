@@ -78,7 +78,7 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
   private final TreeSet<byte[]> readKeys = new TreeSet<>(Arrays::compareUnsigned);
   private final List<KeyRange> readRanges = new ArrayList<>();
   private long bytes;
-  private boolean hasToldTimestamp;
+  private boolean hasExposedTimestamp;
   private boolean hasScanned; // a scan that throws leaves no range
   private @Nullable Consumer<Commit> listener;
 
@@ -126,7 +126,7 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
 
   /** See {@link TransactionView#hasRead}. */
   public boolean hasRead() {
-    return hasToldTimestamp || hasScanned || !readKeys.isEmpty();
+    return hasExposedTimestamp || hasScanned || !readKeys.isEmpty();
   }
 
   /** How long ago the transaction began. */
@@ -166,13 +166,13 @@ public final class OpenTransaction implements Transaction, DeferredUpdates {
   }
 
   /** Whether {@link #readTimestamp} was called. */
-  public boolean hasToldTimestamp() {
-    return hasToldTimestamp;
+  public boolean hasExposedTimestamp() {
+    return hasExposedTimestamp;
   }
 
   @Override
   public long readTimestamp() {
-    hasToldTimestamp = true;
+    hasExposedTimestamp = true;
     return readTs;
   }
 

@@ -14,8 +14,8 @@ final class ProgressTimer {
   private final @Nullable Duration every;
   private final LongSupplier nanoTime;
 
-  private long toldTs;
-  private long toldNanos;
+  private long reportedTs;
+  private long reportedNanos;
 
   /**
    * @param every the shortest time between two progress events; null: progress is never reported
@@ -24,21 +24,21 @@ final class ProgressTimer {
   ProgressTimer(@Nullable Duration every, long afterTs, LongSupplier nanoTime) {
     this.every = every;
     this.nanoTime = nanoTime;
-    this.toldTs = afterTs;
-    this.toldNanos = nanoTime.getAsLong();
+    this.reportedTs = afterTs;
+    this.reportedNanos = nanoTime.getAsLong();
   }
 
   /** The subscriber has been handed an event with this timestamp. */
-  void told(long ts) {
-    toldTs = ts;
-    toldNanos = nanoTime.getAsLong();
+  void response(long ts) {
+    reportedTs = ts;
+    reportedNanos = nanoTime.getAsLong();
   }
 
   /** How long it is, in nanoseconds, until this position is to be reported; 0: now. */
   long nanosUntilDue(long position) {
-    if (every == null || position <= toldTs) {
+    if (every == null || position <= reportedTs) {
       return NOTHING;
     }
-    return Math.max(0, every.toNanos() - (nanoTime.getAsLong() - toldNanos));
+    return Math.max(0, every.toNanos() - (nanoTime.getAsLong() - reportedNanos));
   }
 }

@@ -95,8 +95,8 @@ public record SpreadingWatch(
       if (all != null) {
         return all.next(wanted);
       }
-      long told = alone.position();
-      long quietUpTo = told;
+      long position = alone.position();
+      long quietUpTo = position;
       try {
         CommitEvent event = alone.next(wanted);
         if (!routes.isSpread(alone.position())) {
@@ -113,7 +113,9 @@ public record SpreadingWatch(
       // now.
       all =
           new MergedReader(
-              routes.groups(range), range, Math.max(told, Math.min(quietUpTo, routes.spreadAt())));
+              routes.groups(range),
+              range,
+              Math.max(position, Math.min(quietUpTo, routes.spreadAt())));
       merged = all;
       return all.next(wanted);
     }

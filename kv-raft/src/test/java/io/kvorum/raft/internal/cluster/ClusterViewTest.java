@@ -42,8 +42,8 @@ final class ClusterViewTest {
     assertThat(ofFacts(Map.of("n1", hosts("a", THREE))).hasAnswered("n1")).isTrue();
     for (PeerAnswer answer :
         List.of(
-            new PeerAnswer.Condition(Map.of()),
-            new PeerAnswer.Condition(Map.of("cluster", "other")),
+            new PeerAnswer.NodeStatus(Map.of()),
+            new PeerAnswer.NodeStatus(Map.of("cluster", "other")),
             hosts("../a", THREE),
             hosts("a", ""),
             hosts("a", "n1=h:1"),
@@ -76,8 +76,8 @@ final class ClusterViewTest {
             "leads",
             "moving.a",
             "");
-    assertThat(new PeerAnswer.Condition(nodes.node("n1").build()).facts()).isEqualTo(facts);
-    assertThat(new PeerAnswer.Condition(new PeerAnswer.Condition(facts).status()).facts())
+    assertThat(new PeerAnswer.NodeStatus(nodes.node("n1").build()).facts()).isEqualTo(facts);
+    assertThat(new PeerAnswer.NodeStatus(new PeerAnswer.NodeStatus(facts).status()).facts())
         .isEqualTo(facts);
   }
 
@@ -96,6 +96,6 @@ final class ClusterViewTest {
   }
 
   private static PeerAnswer hosts(String group, String voters) {
-    return new PeerAnswer.Condition(Map.of("cluster", "c", "group." + group, voters));
+    return new PeerAnswer.NodeStatus(Map.of("cluster", "c", "group." + group, voters));
   }
 }

@@ -82,7 +82,7 @@ public final class Nodes {
   /** As n1 sees them. */
   public ClusterView view() {
     Map<String, PeerAnswer> answers = new TreeMap<>();
-    statuses.forEach((id, status) -> answers.put(id, new PeerAnswer.Condition(status.build())));
+    statuses.forEach((id, status) -> answers.put(id, new PeerAnswer.NodeStatus(status.build())));
     answers.keySet().removeAll(stopped);
     answers.remove("n1");
     return new ClusterView(
@@ -92,14 +92,14 @@ public final class Nodes {
         responses(answers));
   }
 
-  static Map<String, Response<PeerAnswer.Condition>> responses(Map<String, PeerAnswer> answers) {
-    Map<String, Response<PeerAnswer.Condition>> responses = new TreeMap<>();
+  static Map<String, Response<PeerAnswer.NodeStatus>> responses(Map<String, PeerAnswer> answers) {
+    Map<String, Response<PeerAnswer.NodeStatus>> responses = new TreeMap<>();
     answers.forEach(
         (id, answer) ->
             responses.put(
                 id,
                 Response.to(
-                        new PeerRequest.AskCondition(), CompletableFuture.completedFuture(answer))
+                        new PeerRequest.AskNodeStatus(), CompletableFuture.completedFuture(answer))
                     .join()));
     return responses;
   }

@@ -23,7 +23,7 @@ final class FitnessTest {
 
   private static final int TICK = 125;
 
-  private final Map<String, PeerAnswer.Condition> others =
+  private final Map<String, PeerAnswer.NodeStatus> others =
       new HashMap<>(Map.of("n2", waited(0), "n3", waited(0)));
   private final List<Set<String>> handOvers = new ArrayList<>();
   private Optional<String> leader = Optional.of("n1");
@@ -117,11 +117,11 @@ final class FitnessTest {
   @Test
   void theFitOnesMustBeAMajorityAndTheSuccessorCaughtUp() {
     damage = Optional.of("damaged");
-    others.put("n3", new PeerAnswer.Condition(Map.of(PeerAnswer.Condition.UNFIT, "low")));
+    others.put("n3", new PeerAnswer.NodeStatus(Map.of(PeerAnswer.NodeStatus.UNFIT, "low")));
     pass(5_000, TICK);
     assertThat(handOvers).isEmpty();
 
-    others.put("n3", new PeerAnswer.Condition(Map.of(PeerAnswer.Condition.BEHIND, "empty")));
+    others.put("n3", new PeerAnswer.NodeStatus(Map.of(PeerAnswer.NodeStatus.BEHIND, "empty")));
     pass(1_000, TICK);
     assertThat(handOvers).containsExactly(Set.of("n2"));
   }
@@ -133,7 +133,7 @@ final class FitnessTest {
     pass(1_000, TICK);
     assertThat(fitness.unready().orElseThrow()).startsWith("writes are refused");
 
-    others.put("n3", new PeerAnswer.Condition(Map.of(PeerAnswer.Condition.UNFIT, "low")));
+    others.put("n3", new PeerAnswer.NodeStatus(Map.of(PeerAnswer.NodeStatus.UNFIT, "low")));
     pass(1_000, TICK);
     assertThat(fitness.unready()).isEmpty();
     assertThat(fitness.unfit()).isPresent();
@@ -175,8 +175,9 @@ final class FitnessTest {
     }
   }
 
-  private static PeerAnswer.Condition waited(long millis) {
-    return new PeerAnswer.Condition(NodeStatusProto.newBuilder().setDiskWaitMillis(millis).build());
+  private static PeerAnswer.NodeStatus waited(long millis) {
+    return new PeerAnswer.NodeStatus(
+        NodeStatusProto.newBuilder().setDiskWaitMillis(millis).build());
   }
 
   private final class Three implements Fitness.Group {
@@ -196,7 +197,7 @@ final class FitnessTest {
     }
 
     @Override
-    public CompletableFuture<Map<String, PeerAnswer.Condition>> conditions() {
+    public CompletableFuture<Map<String, PeerAnswer.NodeStatus>> nodeStatuses() {
       return CompletableFuture.completedFuture(others);
     }
 

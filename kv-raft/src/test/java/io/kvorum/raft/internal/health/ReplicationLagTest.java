@@ -18,7 +18,7 @@ class ReplicationLagTest {
     committed = committedNow;
     applied = appliedNow;
     now += nanos;
-    delay.look();
+    delay.poll();
     return delay.nanos();
   }
 

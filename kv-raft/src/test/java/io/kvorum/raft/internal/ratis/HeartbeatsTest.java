@@ -64,7 +64,7 @@ class HeartbeatsTest {
     }
 
     @Override
-    public @Nullable String trouble() {
+    public @Nullable String problem() {
       return null;
     }
 

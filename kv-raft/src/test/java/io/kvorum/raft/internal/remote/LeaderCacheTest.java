@@ -11,9 +11,9 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.Protos;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.ManualClock;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,7 +125,7 @@ final class LeaderCacheTest {
                         ? new CompletableFuture<>()
                         : CompletableFuture.completedFuture(result)),
             scheduler,
-            new Serving("c", new Activity(scheduler)),
+            new Lifecycle("c", new Activity(scheduler)),
             Optional::empty);
     var read =
         members.read(
@@ -232,16 +232,17 @@ final class LeaderCacheTest {
 
     assertThat(node(first)).contains("n2");
     assertThat(node(leader)).isEmpty();
-    assertThat(cache.troubles()).containsEntry("n1", LeaderCache.NO_ANSWER);
+    assertThat(cache.errors()).containsEntry("n1", LeaderCache.NO_ANSWER);
   }
 
   private PeerAnswer.Members viewOf(String node) {
     return (PeerAnswer.Members) Objects.requireNonNull(says.get(node)).join();
   }
 
-  private static Optional<String> node(CompletableFuture<Optional<LeaderCache.Told>> search) {
+  private static Optional<String> node(
+      CompletableFuture<Optional<LeaderCache.MembersReply>> search) {
     assertThat(search).isDone();
-    return search.join().map(LeaderCache.Told::node);
+    return search.join().map(LeaderCache.MembersReply::node);
   }
 
   @Test
@@ -250,7 +251,7 @@ final class LeaderCacheTest {
     tells(SEED, new UUID(0, 2), "n1", "n1", "n1");
     refuses("n2");
     assertThat(cache.leader()).isEmpty();
-    assertThat(cache.troubles())
+    assertThat(cache.errors())
         .containsEntry(SEED, "it is of another cluster")
         .containsEntry("n2", "connection refused");
   }

@@ -7,8 +7,8 @@ import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -50,7 +50,7 @@ final class ThreeMembers {
         new LeaderCache(new UUID(0, 0), links, () -> Set.copyOf(NAMES), null, scheduler),
         links,
         scheduler,
-        new Serving("n4", new Activity(Scheduler.SYSTEM)),
+        new Lifecycle("n4", new Activity(Scheduler.SYSTEM)),
         Optional::empty);
   }
 

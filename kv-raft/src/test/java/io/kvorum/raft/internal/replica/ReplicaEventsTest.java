@@ -11,8 +11,8 @@ import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.health.Observation;
 import io.kvorum.raft.internal.read.AppliedWaiters;
 import io.kvorum.raft.internal.runtime.Activity;
+import io.kvorum.raft.internal.runtime.Lifecycle;
 import io.kvorum.raft.internal.runtime.Scheduler;
-import io.kvorum.raft.internal.runtime.Serving;
 import io.kvorum.store.memory.InMemoryMvccStore;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class ReplicaEventsTest {
       new ReplicaEvents(
           InMemoryMvccStore.create(StoreOptions.defaults()),
           new AppliedWaiters(LogPosition.NONE, 0),
-          new Serving("n1", activity),
+          new Lifecycle("n1", activity),
           () -> {},
           () -> {},
           new Observation(Scheduler.SYSTEM),

@@ -253,7 +253,7 @@ class PeerLinksTest {
     PeerLinks all = links(Duration.ofSeconds(30));
     CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
     clock.advance(Duration.ofMillis(SILENCE_MILLIS / 2));
-    all.look();
+    all.poll();
     assertThat(write).isNotDone();
     clock.advance(Duration.ofMillis(SILENCE_MILLIS));
     assertThatThrownBy(() -> get(write)).hasCauseInstanceOf(TimeoutException.class);
@@ -277,7 +277,7 @@ class PeerLinksTest {
     CompletableFuture<PeerAnswer> write = all.ask("b", new PeerRequest.Submit(ByteString.EMPTY, 5));
     for (int looks = 1; looks <= 5; looks++) {
       clock.advance(Duration.ofMillis(SILENCE_MILLIS / 2));
-      all.look();
+      all.poll();
       get(all.ask("b", PROBE)); // answered behind the probe of the look
       assertThat(probes).hasValue(2 * looks);
     }
@@ -298,7 +298,7 @@ class PeerLinksTest {
     next().answer().complete(DONE);
     assertThat(get(behind)).isEqualTo(new PeerAnswer.Done()); // so the first one has come, too
     clock.advance(Duration.ofMillis(3 * SILENCE_MILLIS));
-    all.look();
+    all.poll();
     PeerRequest read = new PeerRequest.ReadIndex("a", 5, false);
     assertThat(all.ask("b", read)).isNotDone();
     assertThat(next().request()).as("a probe would have come first").isEqualTo(read);
@@ -383,7 +383,7 @@ class PeerLinksTest {
     PeerAnswer answer = get(other.ask("b", PROBE));
 
     members.put("b", "localhost:" + port);
-    other.look();
+    other.poll();
 
     assertThat(get(first.ask("b", PROBE))).isEqualTo(answer);
   }

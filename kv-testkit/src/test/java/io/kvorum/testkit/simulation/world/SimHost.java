@@ -9,7 +9,7 @@ import io.kvorum.fsm.interpret.StateReads;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.node.Environment;
 import io.kvorum.raft.internal.node.GroupCalls;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.rpc.Connection;
 import io.kvorum.raft.internal.rpc.Network;
@@ -57,7 +57,7 @@ public final class SimHost implements Environment {
   }
 
   @Override
-  public Raft raft(Host host, Network unused, Inbox inbox) {
+  public Raft raft(NodeContext host, Network unused, Inbox inbox) {
     SimRaft raft = new SimRaft(this, host.settings(), inbox);
     rafts.add(raft);
     return raft;

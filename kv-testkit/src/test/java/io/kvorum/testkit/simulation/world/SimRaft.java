@@ -8,8 +8,8 @@ import io.kvorum.raft.internal.member.Gates;
 import io.kvorum.raft.internal.member.VoteGate;
 import io.kvorum.raft.internal.node.Environment;
 import io.kvorum.raft.internal.node.GroupCalls;
-import io.kvorum.raft.internal.node.Host;
 import io.kvorum.raft.internal.node.HostedGroup;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
@@ -55,7 +55,7 @@ final class SimRaft implements Environment.Raft, SimNetwork.Port {
   }
 
   @Override
-  public RaftGroup add(Host host, HostedGroup group) throws IOException {
+  public RaftGroup add(NodeContext host, HostedGroup group) throws IOException {
     addedNanos = kernel.nanos();
     SimReplica replica = new SimReplica(this, host, group.stateMachine());
     groups.put(replica.group(), replica);

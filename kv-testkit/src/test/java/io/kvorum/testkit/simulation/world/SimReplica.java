@@ -12,7 +12,7 @@ import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.apply.LogReplay;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.member.VoteGate;
-import io.kvorum.raft.internal.node.Host;
+import io.kvorum.raft.internal.node.NodeContext;
 import io.kvorum.raft.internal.node.NodeSettings;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.raft.RaftVoter;
@@ -96,7 +96,7 @@ final class SimReplica implements RaftGroup, RaftVoter {
   private boolean isAlive = true;
   private boolean hasStopped;
 
-  SimReplica(SimRaft node, Host host, KvStateMachine machine) throws IOException {
+  SimReplica(SimRaft node, NodeContext host, KvStateMachine machine) throws IOException {
     this.node = node;
     this.settings = host.settings();
     this.id = NodeSettings.idOf(settings.cluster());

@@ -17,14 +17,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The members of the group, and the status of each. Any thread; never blocks. */
-public final class Roster {
+public final class MemberView {
 
   private final RaftGroup server;
   private final GroupMembers members;
   private final PeerLinks links;
   private final Ticker ticker;
 
-  public Roster(RaftGroup server, GroupMembers members, PeerLinks links, Ticker ticker) {
+  public MemberView(RaftGroup server, GroupMembers members, PeerLinks links, Ticker ticker) {
     this.server = server;
     this.members = members;
     this.links = links;
@@ -82,13 +82,13 @@ public final class Roster {
     boolean leads = server.leader().equals(Optional.of(id));
     Optional<RaftGroup.Progress> follower = server.progress(id);
     long silent = follower.map(RaftGroup.Progress::silentMillis).orElse(0L);
-    String trouble = unreachable;
-    if (trouble == null && silent > 2L * server.electionMaxMillis()) {
-      trouble = "no answer for " + TimeUnit.MILLISECONDS.toSeconds(silent) + " s";
+    String problem = unreachable;
+    if (problem == null && silent > 2L * server.electionMaxMillis()) {
+      problem = "no answer for " + TimeUnit.MILLISECONDS.toSeconds(silent) + " s";
     }
-    boolean reachable = isSelf || trouble == null;
+    boolean reachable = isSelf || problem == null;
     if (reachable) {
-      trouble = follower.map(RaftGroup.Progress::trouble).orElse(server.heldBack().get(id));
+      problem = follower.map(RaftGroup.Progress::problem).orElse(server.heldBack().get(id));
     }
     OptionalLong behind =
         isSelf && server.isElected()
@@ -97,6 +97,6 @@ public final class Roster {
                 .map(f -> OptionalLong.of(Math.max(0, server.lastIndex() - f.matchIndex())))
                 .orElse(OptionalLong.empty());
     return new GroupMember(
-        id, address, role, leads, reachable, behind, Optional.ofNullable(trouble));
+        id, address, role, leads, reachable, behind, Optional.ofNullable(problem));
   }
 }

@@ -29,7 +29,7 @@ import java.util.concurrent.ExecutorService;
  * @param logs bounds the logs of all groups on the disk
  * @param writes bounds the writes in flight of all groups
  */
-public record Host(
+public record NodeContext(
     NodeSettings settings,
     NodeMemory memory,
     DataDirectory directory,
@@ -48,10 +48,10 @@ public record Host(
   private static final int MOST_BLOBS = 8;
   private static final Duration FETCH_EVERY = Duration.ofSeconds(5);
   private static final int ANSWERERS = 4;
-  private static final int LOOKS = 10;
+  private static final int POLLS = 10;
 
   /** Opens the resources; {@code opened} closes them again when a later step of the start fails. */
-  public static Host open(NodeSettings settings, NodeMemory memory, Opened opened) {
+  public static NodeContext open(NodeSettings settings, NodeMemory memory, Opened opened) {
     String id = settings.self().id();
     DataDirectory directory = opened.add(DataDirectory.open(settings));
     Environment.Stores stores =
@@ -76,11 +76,11 @@ public record Host(
         new DiskReserve(id, settings.diskReserveBytes(), settings.freeBytes(), scheduler);
     long halfInFlight = settings.maxBytes() / 2 / BlobStore.BLOB_BYTES;
     int atOnce = (int) Math.max(2, Math.min(halfInFlight, MOST_BLOBS));
-    BlobStore blobStore = BlobStore.open(directory.parts());
+    BlobStore blobStore = BlobStore.open(directory.blobs());
     NodeBlobs blobs = opened.add(NodeBlobs.open(id, blobStore, atOnce, reserve, scheduler));
     // The remains of an interrupted write are searched for as often as such a write may stand
     // still.
-    Duration deleteAfter = settings.uploadTimeToLive().dividedBy(LOOKS);
+    Duration deleteAfter = settings.uploadTimeToLive().dividedBy(POLLS);
     BlobRepair keeper =
         opened.add(
             new BlobRepair(
@@ -93,7 +93,7 @@ public record Host(
                 scheduler));
     ExecutorService answerers = scheduler.pool("kvorum-" + id + "-asked", ANSWERERS);
     AutoCloseable unused = opened.add(answerers::shutdownNow);
-    return new Host(
+    return new NodeContext(
         settings,
         memory,
         directory,
@@ -114,9 +114,9 @@ public record Host(
    * The context of a further group: a directory and a share of the timer of its own, and everything
    * else in common with the first group.
    */
-  public Host forGroup(NodeSettings ofGroup, Opened opened) {
+  public NodeContext forGroup(NodeSettings ofGroup, Opened opened) {
     DataDirectory itsDirectory = opened.add(DataDirectory.open(ofGroup));
-    return new Host(
+    return new NodeContext(
         ofGroup,
         memory,
         itsDirectory,

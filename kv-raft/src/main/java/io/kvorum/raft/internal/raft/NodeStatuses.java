@@ -16,50 +16,50 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Adds to the leader's view of the members the status that only each member itself knows. */
-public final class Conditions {
+public final class NodeStatuses {
 
   private static final long ANSWER_MILLIS = 2_000;
 
-  private Conditions() {}
+  private NodeStatuses() {}
 
   /**
    * The members, with the reason why a voter is not ready in its {@code trouble} field. The future
    * never fails.
    *
-   * @param ask asks a member for its condition
+   * @param ask asks a member for its status
    */
   public static CompletableFuture<SortedMap<String, GroupMember>> addTo(
       SortedMap<String, GroupMember> members,
       Function<GroupMember, CompletableFuture<PeerAnswer>> ask,
       Ticker ticker) {
-    SortedMap<String, GroupMember> told = new ConcurrentSkipListMap<>(members);
+    SortedMap<String, GroupMember> reported = new ConcurrentSkipListMap<>(members);
     return CompletableFuture.allOf(
             members.values().stream()
                 .filter(
                     member -> member.role() == GroupMember.Role.VOTER && member.trouble().isEmpty())
                 .map(
                     member ->
-                        trouble(
+                        problem(
                                 ticker,
                                 CompletableFuture.completedFuture(member).thenCompose(ask),
                                 status ->
                                     Stream.of(
                                         status.unfit(), status.behind(), status.groupsBehind()))
-                            .thenAccept(why -> told.put(member.id(), with(member, why))))
+                            .thenAccept(why -> reported.put(member.id(), with(member, why))))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenApply(nothing -> new TreeMap<>(told));
+        .thenApply(nothing -> new TreeMap<>(reported));
   }
 
   /**
-   * These reasons in the condition of a replica, or the reason why the replica does not answer.
-   * Empty for a release that reports no condition. The future is bounded, and never fails.
+   * These reasons in the status of a replica, or the reason why the replica does not answer. Empty
+   * for a release that reports no status. The future is bounded, and never fails.
    */
-  public static CompletableFuture<Optional<String>> trouble(
+  public static CompletableFuture<Optional<String>> problem(
       Ticker ticker,
       CompletableFuture<PeerAnswer> asked,
-      Function<PeerAnswer.Condition, Stream<Optional<String>>> reasons) {
+      Function<PeerAnswer.NodeStatus, Stream<Optional<String>>> reasons) {
     return Response.to(
-            new PeerRequest.AskCondition(),
+            new PeerRequest.AskNodeStatus(),
             ticker.orTimeout(asked, ANSWER_MILLIS, TimeUnit.MILLISECONDS))
         .thenApply(
             response ->
@@ -71,7 +71,7 @@ public final class Conditions {
                     : Optional.of(response.why()));
   }
 
-  private static GroupMember with(GroupMember member, Optional<String> trouble) {
+  private static GroupMember with(GroupMember member, Optional<String> problem) {
     return new GroupMember(
         member.id(),
         member.address(),
@@ -79,6 +79,6 @@ public final class Conditions {
         member.leads(),
         member.reachable(),
         member.entriesBehind(),
-        trouble);
+        problem);
   }
 }

@@ -5,8 +5,8 @@ import io.kvorum.raft.internal.member.Identities;
 import io.kvorum.raft.internal.member.VoteGate;
 import io.kvorum.raft.internal.member.VotingEligibility;
 import io.kvorum.raft.internal.raft.GroupMembers;
+import io.kvorum.raft.internal.raft.MemberView;
 import io.kvorum.raft.internal.raft.RaftGroup;
-import io.kvorum.raft.internal.raft.Roster;
 import io.kvorum.raft.internal.rpc.PeerLinks;
 
 /**
@@ -15,16 +15,16 @@ import io.kvorum.raft.internal.rpc.PeerLinks;
  * @param server the group in the Raft server behind the port
  * @param members the members according to the group's log
  * @param links to the other replicas
- * @param roster reports the status of each member
+ * @param memberView reports the status of each member
  * @param eligibility how far this replica may take part
  * @param gate through which its votes pass
  */
-public record GroupSeat(
+public record GroupHandle(
     RaftPort port,
     RaftGroup server,
     GroupMembers members,
     PeerLinks links,
-    Roster roster,
+    MemberView memberView,
     VotingEligibility eligibility,
     VoteGate gate,
     Identities identities) {}

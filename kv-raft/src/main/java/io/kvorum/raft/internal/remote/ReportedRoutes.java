@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A client's knowledge of the routes, from the results of the first group. Thread-safe. */
-public final class ToldRoutes {
+public final class ReportedRoutes {
 
   private final CompletableFuture<Boolean> heard = new CompletableFuture<>();
   private final AtomicLong version = new AtomicLong();

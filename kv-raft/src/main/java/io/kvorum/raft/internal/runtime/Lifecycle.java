@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * Whether a replica takes calls. Serving ends once: by a failure, the first of which is kept, or
  * because its owner closes it. Thread-safe.
  */
-public final class Serving {
+public final class Lifecycle {
 
   private final String replica;
   private final Activity activity;
@@ -22,7 +22,7 @@ public final class Serving {
   /**
    * @param activity sees the calls
    */
-  public Serving(String replica, Activity activity) {
+  public Lifecycle(String replica, Activity activity) {
     this.replica = replica;
     this.activity = activity;
   }
