@@ -26,6 +26,7 @@ import picocli.CommandLine.Option;
 public final class CrowdCommand extends AgeCommand {
 
   private static final int VALUE_BYTES = 16 << 10;
+  private static final int WARM_UP_ROUNDS = 10;
 
   @Option(
       names = "--groups",
@@ -108,6 +109,10 @@ public final class CrowdCommand extends AgeCommand {
               views.get(client).put(key, noise(VALUE_BYTES));
               byte[] unused = views.get(client).get(key);
             };
+        // One by one: so many threads at once would keep the compilers of a cold JVM from working.
+        for (int i = 0; i < WARM_UP_ROUNDS * views.size(); i++) {
+          call.accept(i % views.size());
+        }
         Calls.Phase rest = () -> TimeUnit.SECONDS.sleep(seconds);
         Calls before = Calls.during(rest, views.size(), call);
         String unused = readers.ask();
