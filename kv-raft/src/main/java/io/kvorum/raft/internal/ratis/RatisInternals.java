@@ -5,21 +5,31 @@ import java.io.File;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.Lock;
+import java.util.function.LongConsumer;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.util.DataQueue;
 import org.apache.ratis.util.Timestamp;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Five things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
+ * Six things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
  * otherwise a replica works without them, and the log says so once. {@link RatisElection} has the
  * reflective calls that a replica cannot do without.
  */
@@ -100,6 +110,99 @@ final class RatisInternals {
       method(LogSegment.class, "evictCache").invoke(segment);
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed(OWN_CACHES, e);
+    }
+  }
+
+  /** The writer of a log; empty if its buffer cannot be exchanged. */
+  static Optional<LogWriter> writerOf(RaftLog log) {
+    try {
+      return Optional.of(new LogWriter(valueOf(log, "fileLogWorker")));
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed("each group keeps a direct buffer for its longest entry", e);
+      return Optional.empty();
+    }
+  }
+
+  /** The thread that writes a log, and the buffer through which its entries go into the file. */
+  static final class LogWriter {
+
+    private final Object worker;
+    private final Object queue;
+    private final Lock queueLock;
+    private final ToLongFunction<Object> bytesOf;
+    private final Field tasks = field(DataQueue.class, "q");
+    private final Field channel = field(SegmentedRaftLogOutputStream.class, "out");
+    private final Field bufferOfChannel = field(channel.getType(), "writeBuffer");
+    private final Field buffer;
+    private final Field stream;
+
+    @SuppressWarnings("unchecked")
+    private LogWriter(Object worker) throws ReflectiveOperationException {
+      this.worker = worker;
+      this.queue = valueOf(worker, "queue");
+      this.queueLock = (Lock) valueOf(queue, "lock");
+      this.bytesOf = (ToLongFunction<Object>) field(DataQueue.class, "getNumBytes").get(queue);
+      this.buffer = field(worker.getClass(), "writeBuffer");
+      this.stream = field(worker.getClass(), "out");
+      buffer.set(worker, buffer.get(worker)); // a JDK may refuse to set final fields
+    }
+
+    /**
+     * Runs code in the writer's thread whenever it asks for a task, with the bytes of that task's
+     * entry. If the code throws, Ratis closes the group.
+     */
+    @SuppressWarnings("JdkObsolete") // as in Ratis
+    void beforeEachTask(LongConsumer code) {
+      Queue<Object> watched =
+          new LinkedList<>() {
+            private static final long serialVersionUID = 1;
+
+            @Override
+            public @Nullable Object poll() {
+              code.accept(isEmpty() ? 0 : bytesOf.applyAsLong(peek()));
+              return super.poll();
+            }
+          };
+      queueLock.lock();
+      try {
+        watched.addAll((Queue<?>) get(tasks, queue));
+        set(tasks, queue, watched);
+      } finally {
+        queueLock.unlock();
+      }
+    }
+
+    ByteBuffer buffer() {
+      return (ByteBuffer) get(buffer, worker);
+    }
+
+    /** For this file and all later ones. Ratis frees that buffer when the log is closed. */
+    void replaceBuffer(ByteBuffer other) {
+      set(buffer, worker, other);
+      writeOpenFileThrough(other);
+    }
+
+    void writeOpenFileThrough(ByteBuffer other) {
+      Object open = get(stream, worker);
+      if (open != null) {
+        set(bufferOfChannel, get(channel, open), other);
+      }
+    }
+
+    private static Object get(Field field, Object owner) {
+      try {
+        return field.get(owner);
+      } catch (IllegalAccessException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+
+    private static void set(Field field, Object owner, Object value) {
+      try {
+        field.set(owner, value);
+      } catch (IllegalAccessException e) {
+        throw new IllegalStateException(e);
+      }
     }
   }
 

@@ -51,6 +51,7 @@ final class RatisServer implements Environment.Raft {
   private final Map<UUID, HostedGroup> hosted = new ConcurrentHashMap<>();
   private final Map<UUID, RatisGroup> groups = new ConcurrentHashMap<>();
   private final Map<UUID, LogCache> caches = new ConcurrentHashMap<>();
+  private final LogBuffers buffers = new LogBuffers();
   private final ClientId client = ClientId.randomId();
 
   private volatile @Nullable Built built; // with the first group
@@ -94,6 +95,9 @@ final class RatisServer implements Environment.Raft {
               () -> LogCache.poll(caches.values(), node.memory().segmentCache()));
     }
     added.started(group::fail);
+    if (!isFirst) { // the first group has longer entries, and its buffer is in the node's budget
+      buffers.share(added.division().getRaftLog());
+    }
     caches.put(
         id.getUuid(), new LogCache(added.division(), group.stateMachine().checkpointer()::stored));
     return added;
