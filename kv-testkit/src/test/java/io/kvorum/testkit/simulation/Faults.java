@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -24,12 +25,18 @@ final class Faults {
   private final Random random = kernel.random();
   private final Deployment deployment;
   private final Clients clients;
+  private final Consumer<Machine> afterFault;
   private final List<Kind> kinds = new ArrayList<>();
   private final List<Runnable> ends = new ArrayList<>();
   private boolean hasWrongClock;
 
-  /** Draws the kinds of this seed. A seed with few kinds strikes each of them often. */
-  Faults(Deployment deployment, Clients clients) {
+  /**
+   * Draws the kinds of this seed. A seed with few kinds strikes each of them often.
+   *
+   * @param afterFault gets the machine whose fault has ended; must not block
+   */
+  Faults(Deployment deployment, Clients clients, Consumer<Machine> afterFault) {
+    this.afterFault = afterFault;
     this.deployment = deployment;
     this.clients = clients;
     SimNetwork network = deployment.network;
@@ -91,6 +98,7 @@ final class Faults {
         () -> {
           kernel.note("END of " + kind.name + ": " + machine);
           end.run();
+          afterFault.accept(machine);
         };
     ends.add(once);
     SimProcess.current()

@@ -116,7 +116,17 @@ final class Lists implements Workload, Watch.Events {
 
     @Override
     public Map<String, List<String>> transact(Set<String> names, @Nullable String element) {
-      Function<Transaction, Map<String, List<String>>> body = StoredLists.body(names, element);
+      Set<String> onlyRead = new TreeSet<>(); // without such keys there could be no write skew
+      for (int i = load.random.nextInt(4); i > 0; i--) {
+        onlyRead.add(NAMES.get(load.random.nextInt(NAMES.size())));
+      }
+      Function<Transaction, Map<String, List<String>>> body =
+          tx -> {
+            Map<String, List<String>> reads =
+                new TreeMap<>(StoredLists.body(onlyRead, null).apply(tx));
+            reads.putAll(StoredLists.body(names, element).apply(tx));
+            return reads;
+          };
       return load.random.nextBoolean()
           ? session.call("transact", kv -> kv.transact(body))
           : session.await("transactAsync", kv -> kv.transactAsync(body));

@@ -86,6 +86,11 @@ final class Machine {
     return life != null;
   }
 
+  /** How often the node was started. */
+  int lives() {
+    return lives;
+  }
+
   @Nullable KvNode node() {
     return life == null ? null : life.node();
   }

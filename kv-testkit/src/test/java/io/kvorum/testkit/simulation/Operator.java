@@ -15,15 +15,16 @@ import io.kvorum.raft.internal.runtime.CompletionCause;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -44,6 +45,7 @@ final class Operator {
   private final List<byte[]> splitKeys = Load.splitKeys();
   private final List<Procedure> procedures = new ArrayList<>();
   private final Set<String> drained = new TreeSet<>();
+  private final List<CompletableFuture<?>> questions = new ArrayList<>();
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
   Operator(Deployment deployment) {
@@ -163,9 +165,11 @@ final class Operator {
                 });
   }
 
-  /** Waits for the procedure under way, and takes back the marks of drains. */
+  /** Waits for the procedure and the questions under way, and takes back the marks of drains. */
   void finish() {
     var unused = running.join();
+    questions.forEach(CompletableFuture::join);
+    questions.clear();
     for (String marked : drained) {
       insist("undraining " + marked, node -> node.cluster().undrain(marked));
     }
@@ -213,44 +217,63 @@ final class Operator {
   }
 
   /**
-   * Asks each node which nodes can be stopped, and fails the seed if an answer would cost a quorum.
+   * Asks a node which nodes can be stopped, as soon as it has started, and fails the seed if the
+   * answer would cost a quorum. Does not wait.
    */
-  void askWhatCanStop() {
+  void askWhatCanStop(Machine asked) {
+    if (shape.isPlaced()) {
+      questions.add(
+          kernel
+              .process("world")
+              .spawn(
+                  "question",
+                  () -> {
+                    await(() -> asked.node() != null);
+                    checkWhatCanStop(asked);
+                    return true;
+                  })
+              .whenComplete((done, error) -> Optional.ofNullable(error).ifPresent(kernel::fail)));
+    }
+  }
+
+  private void checkWhatCanStop(Machine asked) {
     Set<String> up = running();
+    Map<String, Integer> lives = new TreeMap<>();
+    deployment.machines.forEach(machine -> lives.put(machine.id, machine.lives()));
     Map<String, Set<String>> before = deployment.ledger.voters();
-    Map<Machine, CompletableFuture<List<String>>> answers = new LinkedHashMap<>();
-    for (Machine asked : deployment.machines) {
-      answers.put(asked, asked.call(Operator::stoppable).exceptionally(noAnswer -> List.of()));
-    }
-    kernel.sleep(MILLISECONDS.toNanos(100));
-    for (int i = 0; i < 20 && !answers.values().stream().allMatch(Future::isDone); i++) {
-      kernel.sleep(MILLISECONDS.toNanos(200));
-    }
-    up.addAll(running());
+    CompletableFuture<List<String>> answer =
+        asked.call(Operator::stoppable).exceptionally(noAnswer -> List.of());
+    await(answer::isDone);
+    deployment.machines.stream()
+        .filter(machine -> machine.lives() != lives.getOrDefault(machine.id, 0))
+        .forEach(machine -> up.add(machine.id));
     Map<String, Set<String>> after = deployment.ledger.voters();
-    answers.forEach(
-        (asked, answer) -> {
-          for (String node : answer.getNow(List.of())) {
-            before.forEach(
-                (group, voters) -> {
-                  if (voters.equals(after.get(group))
-                      && hasMajority(voters, up, "")
-                      && !hasMajority(voters, up, node)) {
-                    throw new AssertionError(
-                        asked
-                            + " says that "
-                            + node
-                            + " can be stopped, but "
-                            + group
-                            + " has the voters "
-                            + voters
-                            + ", and only "
-                            + up
-                            + " run");
-                  }
-                });
-          }
-        });
+    for (String node : answer.getNow(List.of())) {
+      kernel.count("procedure: can_stop says yes");
+      before.forEach(
+          (group, voters) -> {
+            if (voters.equals(after.get(group))
+                && hasMajority(voters, up, "")
+                && !hasMajority(voters, up, node)) {
+              throw new AssertionError(
+                  String.format(
+                      Locale.ROOT,
+                      "%s says that %s can be stopped, but %s has the voters %s, and only %s run",
+                      asked,
+                      node,
+                      group,
+                      voters,
+                      up));
+            }
+          });
+    }
+  }
+
+  /* For four seconds at most. */
+  private void await(BooleanSupplier condition) {
+    for (int i = 0; i < 80 && !condition.getAsBoolean(); i++) {
+      kernel.sleep(MILLISECONDS.toNanos(50));
+    }
   }
 
   private static List<String> stoppable(KvNode node) {

@@ -43,7 +43,7 @@ final class Scenario {
     this.clients = new Clients(deployment, deployment.callers);
     this.load = new Load(kernel, deployment.callers);
     this.operator = new Operator(deployment);
-    this.faults = new Faults(deployment, clients);
+    this.faults = new Faults(deployment, clients, operator::askWhatCanStop);
     this.badDays = new BadDays(deployment);
   }
 
@@ -57,6 +57,8 @@ final class Scenario {
     strikeAt("step: a move has closed its range", "RangeMigration.give");
     operator.setUp();
     strike(random.nextInt(4), () -> {});
+    faults.endAll();
+    operator.finish();
     heal();
     operator.configure();
     boolean isSpreadEarly = random.nextInt(3) > 0;
@@ -127,8 +129,8 @@ final class Scenario {
         () -> {
           if (random.nextInt(3) == 0) {
             operator.begin();
-          } else if (random.nextInt(6) == 0 && deployment.shape.isPlaced()) {
-            operator.askWhatCanStop();
+          } else if (random.nextInt(3) == 0) {
+            operator.askWhatCanStop(deployment.any());
           }
         });
     faults.endAll();
@@ -164,7 +166,6 @@ final class Scenario {
   }
 
   private void heal() {
-    faults.endAll();
     deployment.awaitHealthy(HEALING);
     kernel.note("HEALED");
   }
