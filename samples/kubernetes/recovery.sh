@@ -10,6 +10,7 @@ usage() {
 usage: recovery.sh inspect POD             print where the log on the volume of POD ends
        recovery.sh recover POD CLUSTER     start POD alone, as the new cluster CLUSTER
        recovery.sh restore CLUSTER [TIME]  start kv-0 alone, from the bucket; TIME as 2026-05-31T18:30:00Z
+       recovery.sh start POD CLUSTER       start POD alone, if the script ended after its Job
        recovery.sh join PODS               start the others, up to PODS, which are 3 or more
 END
   exit 2
@@ -26,8 +27,12 @@ check_pod() {
   case ${pod#kv-} in "$pod" | '' | *[!0-9]* | 0?*) usage ;; esac
 }
 
-check_cluster() {
+check_name() {
   case $cluster in '' | [!A-Za-z0-9]* | *[!A-Za-z0-9._-]*) usage ;; esac
+}
+
+check_cluster() {
+  check_name
   old=$(kubectl get configmap kv-cluster -o 'jsonpath={.data.name}')
   [ "$cluster" != "$old" ] || fail "the new cluster needs another name than $old"
 }
@@ -59,10 +64,16 @@ run() {
   case $state in *Failed*) fail "the Job has failed" ;; esac
 }
 
+# run_pods FIRST COUNT
+run_pods() {
+  kubectl patch statefulset kv -p "{\"spec\": {\"replicas\": $2, \"ordinals\": {\"start\": $1}}}"
+}
+
 # Empty seeds that started without this pod would form a cluster of their own.
 start_alone() {
   kubectl patch configmap kv-cluster -p "{\"data\": {\"name\": \"$cluster\"}}"
-  kubectl patch statefulset kv -p "{\"spec\": {\"replicas\": 1, \"ordinals\": {\"start\": ${pod#kv-}}}}"
+  kubectl annotate --overwrite statefulset kv "recovering=$pod"
+  run_pods "${pod#kv-}" 1
   await_ready "$pod"
   echo "$pod runs alone. Check its data, delete the other volumes, and run recovery.sh join"
 }
@@ -70,6 +81,14 @@ start_alone() {
 await_ready() {
   kubectl wait "pod/$1" --for=create --timeout=2m >/dev/null
   kubectl wait "pod/$1" --for=condition=Ready --timeout=1h
+}
+
+await_copies() {
+  end=$(($(date +%s) + 3600))
+  until kubectl exec "$pod" -- sh /config/kv status 2>/dev/null | grep -qx "can_stop.$pod: yes"; do
+    [ "$(date +%s)" -lt "$end" ] || fail "the cluster still needs $pod: see kv status, and run join again"
+    sleep 2
+  done
 }
 
 pod='' cluster='' time=''
@@ -98,18 +117,38 @@ END
     run restore.yaml
     start_alone
     ;;
+  start:3)
+    pod=$2 cluster=$3
+    check_pod
+    check_name
+    check_stopped
+    has_volume || fail "$pod has no volume"
+    start_alone
+    ;;
   join:2)
     case $2 in '' | *[!0-9]* | 0* | 1 | 2) usage ;; esac
     replicas=$(field .spec.replicas)
-    first=$(field .spec.ordinals.start)
-    pod=kv-${first:-0}
-    [ "$replicas" = 1 ] || fail "no pod runs alone: recover or restore first"
-    [ "$2" -gt "${pod#kv-}" ] || fail "$pod has the only copy, and is not among $2 pods"
-    old=$(kubectl get persistentvolumeclaims -l app=kv --field-selector "metadata.name!=data-$pod" \
-      -o 'jsonpath={.items[*].metadata.name}')
-    [ -z "$old" ] || fail "the others need empty volumes: kubectl delete pvc $old"
+    pod=$(field .metadata.annotations.recovering)
+    if [ -z "$pod" ] || [ "$replicas" = 0 ]; then
+      fail "no pod runs alone: recover or restore first"
+    fi
+    number=${pod#kv-}
+    [ "$2" -gt "$number" ] || fail "$pod has the only copy, and is not among $2 pods"
+    if [ "$replicas" = 1 ]; then
+      old=$(kubectl get persistentvolumeclaims -l app=kv --field-selector "metadata.name!=data-$pod" \
+        -o 'jsonpath={.items[*].metadata.name}')
+      [ -z "$old" ] || fail "the others need empty volumes: kubectl delete pvc $old"
+    fi
     await_ready "$pod"
-    kubectl patch statefulset kv -p "{\"spec\": {\"replicas\": $2, \"ordinals\": {\"start\": 0}}}"
+    # Three empty seeds form a cluster unless they hear of the data in time. One alone waits for it.
+    if [ "$number" -gt 2 ]; then
+      [ "$replicas" != 1 ] || run_pods 2 $((number - 1))
+      await_ready kv-2
+    fi
+    run_pods 0 "$2"
+    await_copies
+    kubectl annotate statefulset kv recovering-
+    echo "The data has its copies again. Write replicas: $2 into kv.yaml before you apply it"
     ;;
   *) usage ;;
 esac

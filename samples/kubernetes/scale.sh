@@ -12,9 +12,9 @@ case $wanted in
     exit 2
     ;;
 esac
-now=$(kubectl get statefulset kv -o 'jsonpath={.spec.replicas}:{.spec.ordinals.start}')
+now=$(kubectl get statefulset kv -o 'jsonpath={.spec.replicas}:{.metadata.annotations.recovering}')
 case $now in
-  *:[1-9]*)
+  *:?*)
     echo "a recovery is under way: end it with recovery.sh join" >&2
     exit 1
     ;;

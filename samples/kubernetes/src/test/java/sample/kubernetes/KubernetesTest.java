@@ -137,6 +137,7 @@ class KubernetesTest {
             "recovery.sh restore 'notes 2'",
             "recovery.sh restore notes-2 ''",
             "recovery.sh restore notes-2 yesterday",
+            "recovery.sh start kv-1",
             "recovery.sh join 2")) {
       Shell.Result result = shell.run(line);
       assertThat(result.code()).as(line).isEqualTo(2);
@@ -249,7 +250,9 @@ class KubernetesTest {
     assertThat(shell.refused("scale.sh 4")).contains("a recovery is under way");
     assertThat(shell.refused("recovery.sh join 3")).contains("kv-3 has the only copy");
     assertThat(shell.refused("recovery.sh join 4")).endsWith("kubectl delete pvc data-kv-2");
+    shell.ok("kubectl scale statefulset kv --replicas=0; recovery.sh start kv-3 notes-2");
     shell.ok("kubectl delete pvc data-kv-2; recovery.sh join 4");
+    assertThat(kv("kv-3", "status")).contains("can_stop.kv-3: yes");
     assertOneCluster(4, "notes-2", "100");
 
     kv("kv-0", "put balance 200");
@@ -263,6 +266,7 @@ class KubernetesTest {
 
     shell.ok("kubectl delete pvc -l app=kv; recovery.sh restore notes-3");
     assertThat(kv("kv-0", "get balance")).isEqualTo("300");
+    assertThat(shell.refused("scale.sh 3")).contains("a recovery is under way");
     shell.ok("kubectl scale statefulset kv --replicas=0; kubectl delete pvc -l app=kv");
     shell.ok("recovery.sh restore notes-4 " + moment + "; recovery.sh join 3");
     assertOneCluster(3, "notes-4", "200");
