@@ -70,7 +70,7 @@ public final class KvGroup {
 
   /** The members of the group, by name, and how each of them does. */
   public SortedMap<String, GroupMember> members() {
-    return lifecycle().membership().members().join();
+    return servingReplica().membership().members().join();
   }
 
   /**
@@ -80,13 +80,13 @@ public final class KvGroup {
   public void removeMember(String id, Duration timeout) {
     ArgumentChecks.notNull(id, "id");
     ArgumentChecks.notNull(timeout, "timeout");
-    lifecycle().membership().change().remove(id, timeout);
+    servingReplica().membership().change().remove(id, timeout);
   }
 
   /** Moves leadership to a replica, as {@link KvNode#transferLeadership} does. */
   public void transferLeadership(String peerId, Duration timeout) {
     ArgumentChecks.notNull(peerId, "peerId");
-    lifecycle().leadership().transfer(peerId, timeout);
+    servingReplica().leadership().transfer(peerId, timeout);
   }
 
   /**
@@ -173,7 +173,7 @@ public final class KvGroup {
     ArgumentChecks.notNull(id, "id");
     ArgumentChecks.notNull(address, "address");
     ArgumentChecks.notNull(timeout, "timeout");
-    Replica group = lifecycle();
+    Replica group = servingReplica();
     group.membership().change().add(id, Member.of(id, address).address(), timeout);
   }
 
@@ -183,13 +183,13 @@ public final class KvGroup {
     ArgumentChecks.notNull(id, "id");
     ArgumentChecks.notNull(address, "address");
     ArgumentChecks.notNull(timeout, "timeout");
-    Replica group = lifecycle();
+    Replica group = servingReplica();
     group.membership().change().replace(old, id, Member.of(id, address).address(), timeout);
   }
 
   /** As {@link KvNode#featureLevel}, for this group. */
   public int featureLevel() {
-    Replica group = lifecycle();
+    Replica group = servingReplica();
     return FeatureLevel.of(group.state().store());
   }
 
@@ -202,20 +202,20 @@ public final class KvGroup {
   /** As {@link KvNode#awaitApplied}, for this group. */
   public LogPosition awaitApplied(long index, Duration timeout) {
     Deadline deadline = replica().state().scheduler().deadline(timeout);
-    Replica group = lifecycle();
+    Replica group = servingReplica();
     return Waiting.until(
         deadline, group.readTimestamps().applied(index, deadline), UnavailableException::new);
   }
 
   /** As {@link KvNode#hash}, for this group. */
   public ReplicaHash hash() {
-    return StoreHash.of(lifecycle().state(), ReplicaHash::new);
+    return StoreHash.of(servingReplica().state(), ReplicaHash::new);
   }
 
   /** As {@link KvNode#checkpoint}, for this group. */
   public LogPosition checkpoint(Duration timeout) {
     Deadline deadline = replica().state().scheduler().deadline(timeout);
-    Replica group = lifecycle();
+    Replica group = servingReplica();
     return Waiting.until(
         deadline, group.state().machine().checkpoint(timeout), UnavailableException::new);
   }
@@ -228,13 +228,13 @@ public final class KvGroup {
 
   /** As {@link KvNode#durablePosition}, for this group. */
   public LogPosition durablePosition() {
-    Replica group = lifecycle();
+    Replica group = servingReplica();
     return group.state().store().durablePosition();
   }
 
   /** As {@link KvNode#logBacklog}, for this group. */
   public LogBacklog logBacklog() {
-    Replica group = lifecycle();
+    Replica group = servingReplica();
     return new LogBacklog(
         group.server().firstIndex(),
         group.server().lastIndex(),
@@ -246,11 +246,11 @@ public final class KvGroup {
   }
 
   private Backups backups() {
-    Replica unused = lifecycle();
+    Replica unused = servingReplica();
     return ReplicaAdmin.of(hosted).backups();
   }
 
-  private Replica lifecycle() {
+  private Replica servingReplica() {
     Replica replica = replica();
     replica.state().lifecycle().check();
     return replica;

@@ -472,9 +472,8 @@ public final class KvNode implements AutoCloseable {
     Builder peer(String id);
 
     /**
-     * The address under which the other nodes reach a node with {@link #seeds}, {@code
-     * context:port}. The id comes from {@link #peer(String)}, or has the default that {@link
-     * #seeds} describes.
+     * The address under which the other nodes reach a node with {@link #seeds}, {@code host:port}.
+     * The id comes from {@link #peer(String)}, or has the default that {@link #seeds} describes.
      */
     default Builder address(String address) {
       throw new UnsupportedOperationException("this builder takes no address without an id");
@@ -504,9 +503,9 @@ public final class KvNode implements AutoCloseable {
     Builder group(String peers);
 
     /**
-     * Addresses of some or all nodes, {@code context:port,host:port}. Together with {@link
-     * #replicas replicas(3)}, this is the usual way to start. Give every node the same seeds at
-     * every start. A DNS name with several addresses stands for all of them.
+     * Addresses of some or all nodes, {@code host:port,host:port}. Together with {@link #replicas
+     * replicas(3)}, this is the usual way to start. Give every node the same seeds at every start.
+     * A DNS name with several addresses stands for all of them.
      *
      * <p>A node on an empty directory joins the cluster of the seeds. With {@link #replicas}, seeds
      * that are all empty form a new cluster. Without that setting they never do: a cluster then
@@ -564,10 +563,10 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * Joins a running group, instead of {@link #group}. Give the addresses of one or more members,
-     * {@code context:port,host:port}, and {@link #peer(String, String)} with the address under
-     * which the others reach this replica. {@link #start} asks these members for all others. The
-     * replica then gets a copy of the data in the background, and votes once it has everything.
-     * Later starts may use the same settings. The usual way is {@link #seeds} with {@link #replicas
+     * {@code host:port,host:port}, and {@link #peer(String, String)} with the address under which
+     * the others reach this replica. {@link #start} asks these members for all others. The replica
+     * then gets a copy of the data in the background, and votes once it has everything. Later
+     * starts may use the same settings. The usual way is {@link #seeds} with {@link #replicas
      * replicas(3)} instead.
      */
     default Builder join(String addresses) {

@@ -285,12 +285,11 @@ public final class Recovery implements AutoCloseable {
     Set<Blob> wanted = new HashSet<>();
     long unused = BlobReads.visit(store, wanted::add);
     Set<Blob> lacking = new HashSet<>();
-    for (Blob wantedBlob : wanted) {
-      if (blobs.read(wantedBlob) == null) {
-        BackupBlobs.find(wantedBlob, directories)
+    for (Blob blob : wanted) {
+      if (blobs.read(blob) == null) {
+        BackupBlobs.find(blob, directories)
             .ifPresentOrElse(
-                bytes -> blobs.store(wantedBlob, ByteBuffer.wrap(bytes)),
-                () -> lacking.add(wantedBlob));
+                bytes -> blobs.store(blob, ByteBuffer.wrap(bytes)), () -> lacking.add(blob));
       }
     }
     return lacking;

@@ -71,26 +71,30 @@ final class LogBuffers {
      * @param entryBytes of the next task; 0 if it writes no entry, or there is none
      */
     void prepare(long entryBytes) {
-      if (original != null) {
-        if (original.position() > 0) {
-          return;
-        }
+      if (log.isOpened()) { // else the closing thread may be writing the buffer out
+        letGo();
+      }
+      if (original == null && borrowed == null && entryBytes + FRAME_BYTES > OWN_BYTES) {
+        borrowed = take(largeBytes).put(own.flip());
+        own.clear();
+        writer.writeOpenFileThrough(borrowed);
+      }
+    }
+
+    private void letGo() {
+      if (original != null && original.position() == 0) {
         writer.replaceBuffer(own);
         PlatformDependent.freeDirectBuffer(original);
         original = null;
-      }
-      // Once the log is closed, the closing thread may be writing the buffer out.
-      if (borrowed != null && borrowed.position() == 0 && log.isOpened()) {
+      } else if (borrowed != null && borrowed.position() == 0) {
         writer.writeOpenFileThrough(own);
         if (!spare.offer(borrowed.clear())) {
           PlatformDependent.freeDirectBuffer(borrowed);
         }
         borrowed = null;
-      }
-      if (borrowed == null && entryBytes + FRAME_BYTES > OWN_BYTES) {
-        borrowed = take(largeBytes).put(own.flip());
-        own.clear();
-        writer.writeOpenFileThrough(borrowed);
+      } else if (borrowed != null && !writer.hasOpenFile()) {
+        // Ratis ignores an error while it closes a file, and then checks its own buffer alone.
+        throw new IllegalStateException("a file of the log was closed without its last entries");
       }
     }
   }

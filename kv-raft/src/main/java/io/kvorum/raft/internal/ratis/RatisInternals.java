@@ -182,6 +182,10 @@ final class RatisInternals {
       writeOpenFileThrough(other);
     }
 
+    boolean hasOpenFile() {
+      return get(stream, worker) != null;
+    }
+
     void writeOpenFileThrough(ByteBuffer other) {
       Object open = get(stream, worker);
       if (open != null) {

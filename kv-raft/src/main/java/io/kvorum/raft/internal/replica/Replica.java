@@ -691,7 +691,7 @@ public final class Replica {
   /**
    * Ends the sessions of its writes, hands leadership over, settles the waiting calls, stops the
    * Raft server, and only then closes what was opened. To be called once, after {@link
-   * Serving#close}, in a thread that is never interrupted.
+   * Lifecycle#close}, in a thread that is never interrupted.
    */
   public void close() {
     close(Attachment.NONE);

@@ -29,7 +29,7 @@ final class ProgressTimer {
   }
 
   /** The subscriber has been handed an event with this timestamp. */
-  void response(long ts) {
+  void reported(long ts) {
     reportedTs = ts;
     reportedNanos = nanoTime.getAsLong();
   }

@@ -212,7 +212,7 @@ final class Subscription implements Flow.Subscription, Runnable {
       return;
     }
     demand.getAndUpdate(d -> d == Long.MAX_VALUE ? d : d - 1);
-    progress.response(event.commitTs());
+    progress.reported(event.commitTs());
     try {
       known.onNext(event);
     } catch (Throwable e) {
