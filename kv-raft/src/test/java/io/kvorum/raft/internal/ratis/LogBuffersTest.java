@@ -62,7 +62,7 @@ final class LogBuffersTest {
     try (PlainRatis ratis = start(number)) {
       buffers.share(ratis.log());
       for (int round = 0; round < 60; round++) {
-        long term = 1 + round / 10;
+        long term = 1L + round / 10;
         if (round > 0 && round % 10 == 0) {
           written.subList(written.size() - random.nextInt(4), written.size()).clear();
         }
