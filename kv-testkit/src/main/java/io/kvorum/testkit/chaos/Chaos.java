@@ -279,10 +279,15 @@ public final class Chaos {
     pauses.begins(Pauses.NOTHING);
     progress.accept(
         String.format(Locale.ROOT, "%s (%.1f s)", words, (System.nanoTime() - start) / 1e9));
-    long pause = pauses.takeRecentMillis();
-    pauseMillis.merge(step.fault(), pause, Math::max);
+    Pauses.Pause pause = pauses.takeRecent();
+    pauseMillis.merge(step.fault(), pause.millis(), Math::max);
     if (setup.isPlaced()) {
-      progress.accept("  writes paused for " + pause + " ms at most");
+      boolean isOwn = pause.fault().equals(words) || pause.fault().equals(Pauses.NOTHING);
+      progress.accept(
+          "  writes paused for "
+              + pause.millis()
+              + " ms at most"
+              + (isOwn ? "" : ", since " + pause.fault()));
     }
   }
 

@@ -18,7 +18,14 @@ final class Pauses {
   private long last = System.nanoTime();
   private long longestNanos;
   private String longestFault = NOTHING;
-  private long recentNanos;
+  private Pause recent = Pause.NONE;
+
+  /**
+   * @param fault the first one in the pause
+   */
+  record Pause(long millis, String fault) {
+    static final Pause NONE = new Pause(0, NOTHING);
+  }
 
   synchronized void begins(String newFault) {
     fault = newFault;
@@ -29,7 +36,10 @@ final class Pauses {
 
   synchronized void acknowledged() {
     long now = System.nanoTime();
-    recentNanos = Math.max(recentNanos, now - last);
+    long millis = TimeUnit.NANOSECONDS.toMillis(now - last);
+    if (millis > recent.millis()) {
+      recent = new Pause(millis, first);
+    }
     if (now - last > longestNanos) {
       longestNanos = now - last;
       longestFault = first;
@@ -45,10 +55,10 @@ final class Pauses {
   }
 
   /** The longest pause that has ended since the last call. */
-  synchronized long takeRecentMillis() {
-    long millis = TimeUnit.NANOSECONDS.toMillis(recentNanos);
-    recentNanos = 0;
-    return millis;
+  synchronized Pause takeRecent() {
+    Pause taken = recent;
+    recent = Pause.NONE;
+    return taken;
   }
 
   synchronized long longestMillis() {
