@@ -107,7 +107,7 @@ final class RetiredGroupTest {
       groups.move(KeyRange.all(), "a", PATIENCE);
       long number = b.replica().server().group().getMostSignificantBits();
       boolean isLost =
-          b.replica().state().serving().fail(new StoreFailedException("its disk is lost", null));
+          b.replica().state().lifecycle().fail(new StoreFailedException("its disk is lost", null));
       assertThat(isLost).isTrue();
       TransactionId undecided = prepare(a, number);
 

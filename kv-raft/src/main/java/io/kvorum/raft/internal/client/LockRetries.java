@@ -81,9 +81,14 @@ public final class LockRetries {
 
     current = null;
     if (retries == 0) {
-      CompletableFuture<Commit> unused =
-          scheduler.orTimeout(
-              result, deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS);
+      CompletableFuture<Boolean> unused =
+          scheduler
+              .orTimeout(
+                  result.copy(), deadline.remainingMillis() + GRACE_MILLIS, TimeUnit.MILLISECONDS)
+              .handle(
+                  (commit, error) ->
+                      !result.isDone()
+                          && result.completeExceptionally(giveUp("the deadline has passed", null)));
     }
     counts.conflict();
     boolean isSent = scheduler.retry(BACKOFF, retries++, deadline, this::again);

@@ -69,6 +69,16 @@ class RetriesTest {
   }
 
   @Test
+  void aWriteWhoseNodeClosesBetweenTwoAttemptsEndsAsRefused() {
+    CompletableFuture<Commit> commit = write().commit();
+
+    scheduler.close();
+    clock.advance(Duration.ofSeconds(13));
+
+    assertThatThrownBy(() -> commit.getNow(COMMIT)).hasCauseInstanceOf(UnavailableException.class);
+  }
+
+  @Test
   void aWriteThatWasGivenUpBetweenTwoAttemptsIsNeverSentAgain() {
     GroupWrites.Submitted write = write();
 
