@@ -185,7 +185,7 @@ class ObservedNodeTest {
     assertThat(now.raft().elections()).isPositive();
     assertThat(now.raft().leaderChanges()).isEqualTo(1);
     assertThat(now.raft().behind()).containsOnlyKeys("n1");
-    await().until(() -> node.statistics().inFlight().writes() == 0); // the node has its own, too
+    assertThat(now.inFlight().writes()).isZero();
     assertThat(now.inFlight().maxWrites()).isEqualTo(4096);
     assertThat(now.memory().store()).isPositive().isLessThan(now.memory().budget());
     assertThat(now.disk().log()).isPositive();

@@ -112,8 +112,8 @@ public final class EligibilityCheck implements AutoCloseable {
    * @param peers asks another member, by its name, or by its address if the settings do not name it
    * @param leads whether this replica leads now
    * @param failed called when the replica must stop
-   * @param timeout how long a replica that cannot be reached is waited for: the
-   *     longest time that an election may take
+   * @param timeout how long a replica that cannot be reached is waited for: the longest time that
+   *     an election may take
    */
   public EligibilityCheck(
       String self,

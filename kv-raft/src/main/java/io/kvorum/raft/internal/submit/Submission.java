@@ -265,6 +265,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   }
 
   void applied(Attempt attempt, Reply reply) {
+    release(); // first: a caller that is answered may send its next write at once
     Outcome outcome = reply.outcomes().get(0);
     if (kind == Kind.NUMBERED && outcome instanceof Outcome.SessionUnknown) {
       expired(attempt);
@@ -278,7 +279,6 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
               : reply,
           null);
     }
-    release();
   }
 
   /**

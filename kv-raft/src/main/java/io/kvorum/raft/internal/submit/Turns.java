@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * Lets the transactions of one group take turns on contended keys. Turns only avoid conflicts; no
  * result depends on them. Thread-safe; never blocks.
  *
- * <p>Invariants: (1) every place is reached, in a turn or out of it, by the end of its timeout;
- * (2) the oldest call of a queue is served first; (3) no turn holds up others for longer than
- * {@link #LONGEST_NANOS}; (4) nothing is kept of a key without callers.
+ * <p>Invariants: (1) every place is reached, in a turn or out of it, by the end of its timeout; (2)
+ * the oldest call of a queue is served first; (3) no turn holds up others for longer than {@link
+ * #LONGEST_NANOS}; (4) nothing is kept of a key without callers.
  */
 public final class Turns {
 
