@@ -27,6 +27,16 @@ final class CanStopTest {
   }
 
   @Test
+  void aVoterThatAChangeOfTheMembersMayStillNeedIsUnknown() {
+    Nodes nodes = new Nodes(5).group("a", "n1", "n1", "n4", "n5").stop("n2");
+    assertThat(verdict(nodes, "n4")).isEqualTo("yes");
+
+    nodes.replica(
+        "n1", "a", replica -> replica.addAllEarlierVoters(List.of("n1", "n2", "n4", "n5")));
+    assertThat(verdict(nodes, "n4")).isEqualTo(UNKNOWN + "a");
+  }
+
+  @Test
   void aDeposedLeaderIsNotBelieved() {
     Nodes nodes = new Nodes(4);
     nodes.replica("n2", Layout.FIRST, replica -> replica.setTerm(3));

@@ -147,7 +147,10 @@ public final class ClusterMonitor implements FurtherGroups {
     RaftGroup.Configuration members = replica.server().configuration();
     return members.index() < 0
         ? status
-        : status.putAllVoters(members.voters()).setVotersIndex(members.index());
+        : status
+            .putAllVoters(members.voters())
+            .addAllEarlierVoters(members.leaving().keySet())
+            .setVotersIndex(members.index());
   }
 
   /** Sets the activity of placement, which this node reports while it leads the first group. */

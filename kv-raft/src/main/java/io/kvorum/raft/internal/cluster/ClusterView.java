@@ -404,6 +404,8 @@ public final class ClusterView {
           && !group.voters().contains(node);
     } else if (replica(leader, group.name()).getVotersCount() == 0) { // of an earlier release
       return replica(own.getId(), group.name()).getCaughtUp();
+    } else if (replica(leader, group.name()).getEarlierVotersList().contains(node)) {
+      return false; // a change of the members may still need it
     }
     return members.keySet().containsAll(firstVoters.keySet()); // else some were not asked
   }

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.api.DiskFullException;
+import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.fsm.ProposalGate;
 import io.kvorum.fsm.wire.Commands;
+import io.kvorum.fsm.wire.Outcome;
+import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.protocol.NotLeaderHereException;
@@ -34,15 +37,19 @@ final class SubmitterTest {
 
   private final Scheduler scheduler = Scheduler.SYSTEM.open("n1");
   private final List<String> asked = new ArrayList<>();
-  private final Submitter submitter =
-      new Submitter(
-          new Following(),
-          scheduler,
-          new ReserveGate(new DiskReserve("n1", 2, () -> 1, Scheduler.SYSTEM), keys -> 0),
-          new WriteBudget(10, 1_000),
-          1_000,
-          Duration.ofMinutes(1),
-          times -> {});
+  private final CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
+  private final Submitter submitter = withFreeBytes(1);
+
+  private Submitter withFreeBytes(long free) {
+    return new Submitter(
+        new Following(),
+        scheduler,
+        new ReserveGate(new DiskReserve("n1", 2, () -> free, Scheduler.SYSTEM), keys -> 0),
+        new WriteBudget(10, 1_000),
+        1_000,
+        Duration.ofMinutes(1),
+        times -> {});
+  }
 
   @AfterEach
   void close() {
@@ -85,6 +92,20 @@ final class SubmitterTest {
         .isNotDone();
   }
 
+  @Test
+  void aWriteLeavesItsPlaceBeforeItsCallerIsAnswered() {
+    Submitter roomy = withFreeBytes(1L << 40);
+    ByteString put = Commands.write(List.of(Mutation.put(new byte[1], new byte[1])));
+    CompletableFuture<Integer> inFlight =
+        roomy.submit(put, deadline()).thenApply(reply -> roomy.inFlight().writes());
+    assertThat(roomy.inFlight().writes()).isOne();
+
+    Reply applied = new Reply(new LogPosition(1, 2), false, List.of(new Outcome.Committed(7)));
+    answer.complete(new PeerAnswer.Applied(Replies.encode(applied)));
+
+    assertThat(inFlight.join()).isZero();
+  }
+
   private static Deadline deadline() {
     return Scheduler.SYSTEM.deadline(Duration.ofMinutes(1));
   }
@@ -114,7 +135,7 @@ final class SubmitterTest {
     @Override
     public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
       asked.add(peer);
-      return new CompletableFuture<>();
+      return answer;
     }
 
     @Override

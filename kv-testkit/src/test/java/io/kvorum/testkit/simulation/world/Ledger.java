@@ -74,11 +74,16 @@ public final class Ledger {
     }
     if (entry.hasConfigurationEntry() && entry.getIndex() > group.membersIndex) {
       group.membersIndex = entry.getIndex();
-      group.voters = StoredMembers.voters(entry).keySet();
+      group.voters =
+          entry.getConfigurationEntry().getOldPeersCount() > 0
+              ? Set.of()
+              : StoredMembers.voters(entry).keySet();
     }
   }
 
-  /** The committed voters of each group, by the name of its cluster. */
+  /**
+   * The committed voters of each group, by the name of its cluster; none in the midst of a change.
+   */
   public Map<String, Set<String>> voters() {
     Map<String, Set<String>> voters = new TreeMap<>();
     groups.forEach((name, group) -> voters.put(name, new TreeSet<>(group.voters)));
