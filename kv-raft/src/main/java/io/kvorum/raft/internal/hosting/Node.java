@@ -142,6 +142,7 @@ public final class Node<E extends NodeExtension> {
     callbacks.ifPresent(Callbacks::close); // the owner knows what happens now
     seeds.ifPresent(SeedMeeting::close);
     extension.close(); // first: the last moment of a backup needs all groups
+    context.scheduler().beginStop(); // work for the node may meet a group that has closed
     replicas.close();
     first.closeNow();
   }
