@@ -5,12 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.kvorum.api.Commit;
+import io.kvorum.raft.ClusterStatus;
+import io.kvorum.raft.KvNode;
 import io.kvorum.raft.Recovery;
 import io.kvorum.raft.SimulatedStart;
 import io.kvorum.testkit.simulation.kernel.Kernel;
 import io.kvorum.testkit.simulation.kernel.SimProcess;
 import io.kvorum.testkit.simulation.world.Endpoint;
 import io.kvorum.testkit.simulation.world.Ledger;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,6 +55,9 @@ final class BadDays {
             new Day("second deployment", true, this::deployTwin));
     days.forEach(day -> kernel.expect("fault: " + day.name));
     kernel.expect("procedure: recovery");
+    kernel.expect("procedure: restore");
+    kernel.expect("fault: left-over volumes");
+    kernel.expect("fault: copy refused");
   }
 
   /** Begins one of them. */
@@ -127,6 +136,54 @@ final class BadDays {
     end();
   }
 
+  /** The cluster is made anew, and the old nodes come back. None of them may serve its old data. */
+  void leaveVolumesOver() {
+    kernel.note("FAULT left-over volumes");
+    kernel.count("fault: left-over volumes");
+    deployment.close();
+    Deployment anew = deployment.makeAnew();
+    anew.machines.forEach(Machine::start);
+    anew.awaitHealthy(HEALING);
+    deployment.machines.forEach(Machine::start);
+    for (int i = 0; i < 20; i++) {
+      kernel.sleep(SECONDS.toNanos(1) / 2);
+      for (Machine old : deployment.machines) {
+        if (old.call(node -> node.ready().isYes()).exceptionally(stopped -> false).join()) {
+          throw new AssertionError(old + " is ready with the data of an earlier cluster");
+        }
+      }
+    }
+    deployment.close();
+    anew.awaitHealthy(HEALING);
+    anew.close();
+  }
+
+  /** A node is lost for good. The first of two new nodes cannot make the folder of any replica. */
+  void refuseCopies() {
+    kernel.note("FAULT copy refused");
+    kernel.count("fault: copy refused");
+    Machine lost = deployment.any();
+    Machine refusing = deployment.add();
+    refusing.start();
+    while (refusing.node() == null) {
+      kernel.sleep(SECONDS.toNanos(1) / 100);
+    }
+    try {
+      Path groups = Files.createDirectories(refusing.directory().resolve("groups"));
+      for (String group : deployment.shape.groupNames()) {
+        if (!Files.exists(groups.resolve(group))) {
+          Files.createFile(groups.resolve(group));
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    deployment.add().start();
+    lost.crash(true);
+    deployment.machines.remove(lost);
+    deployment.awaitHealthy(HEALING);
+  }
+
   /**
    * Loses all disks but one, and follows the guide to recovery. Every node that is ready afterwards
    * must serve the data.
@@ -157,6 +214,59 @@ final class BadDays {
                   return true;
                 })
             .join();
+    growFrom(left, key);
+  }
+
+  /**
+   * Backs a cluster up that has a drained node and a group without keys, loses all disks, and
+   * restores it. The new cluster must have the data, and neither the mark nor the group.
+   */
+  void restore() {
+    byte[] key = "before the restore".getBytes(UTF_8);
+    Path backup = kernel.folder().resolve("backup");
+    Machine drained = deployment.add();
+    drained.start();
+    deployment.awaitHealthy(HEALING);
+    boolean unused =
+        deployment.insist(
+            "a backup",
+            node -> {
+              node.cluster().createGroup("empty", HEALING);
+              node.cluster().drain(drained.id, HEALING);
+              node.awaitApplied(node.kv().put(key, key).position().index(), HEALING);
+              try (OutputStream out = Files.newOutputStream(backup)) {
+                node.backup(out);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+              return true;
+            });
+    deployment.close();
+    Machine first = deployment.any();
+    kernel.note("OPERATOR restores into " + first);
+    kernel.count("procedure: restore");
+    deployment.cluster = "restored";
+    deployment.ledger = new Ledger();
+    first.replaceDisk(null);
+    SimProcess tool = kernel.process("kv restore");
+    KvNode.Builder builder =
+        SimulatedStart.node(
+                tool.scheduler("tool"), deployment.hostFor(new Endpoint(first.name, tool)))
+            .dataDir(first.directory())
+            .cluster(deployment.cluster)
+            .peer(first.id, first.address)
+            .insecureTransport();
+    var unusedCommit = tool.spawn("main", () -> builder.restore(backup)).join();
+    growFrom(first, key);
+    ClusterStatus status = first.call(node -> node.cluster().status()).join();
+    if (status.groups().size() > 1
+        || status.nodes().stream().anyMatch(ClusterStatus.Node::isDrained)) {
+      throw new AssertionError("a restore has brought the old placement: " + status);
+    }
+  }
+
+  /* Starts the only node with data, and then the others on empty disks. */
+  private void growFrom(Machine left, byte[] key) {
     left.start();
     kernel.sleep(SECONDS.toNanos(3));
     for (Machine machine : deployment.machines) {
@@ -168,7 +278,7 @@ final class BadDays {
     deployment.awaitHealthy(HEALING);
     for (Machine machine : deployment.machines) {
       if (!Arrays.equals(key, machine.call(node -> node.kv().get(key)).join())) {
-        throw new AssertionError(machine + " is ready after the recovery, and lacks the data");
+        throw new AssertionError(machine + " is ready in the new cluster, and lacks the data");
       }
     }
   }

@@ -40,6 +40,7 @@ final class Deployment {
 
   private final Kernel kernel = Kernel.current();
   private final @Nullable Deployment copied;
+  private @Nullable String otherSeeds;
   private int added;
   private int addresses;
 
@@ -56,6 +57,22 @@ final class Deployment {
   /** A second deployment of the same configuration, with the seeds of this one by mistake. */
   Deployment twin() {
     return new Deployment(shape, network, this);
+  }
+
+  /**
+   * A new cluster of the same name, on other machines. Its seeds become those of this deployment,
+   * whose nodes are left over from then on.
+   */
+  Deployment makeAnew() {
+    Deployment anew = new Deployment(shape, network);
+    anew.cluster = cluster;
+    anew.addresses = addresses;
+    anew.added = added;
+    for (int i = 0; i < shape.replicas(); i++) {
+      Machine unused = anew.add();
+    }
+    otherSeeds = anew.seeds();
+    return anew;
   }
 
   /** Adds a machine whose node is not started yet. */
@@ -79,6 +96,9 @@ final class Deployment {
   }
 
   String seeds() {
+    if (otherSeeds != null) {
+      return otherSeeds;
+    }
     return copied != null
         ? copied.seeds()
         : machines.stream()
@@ -111,7 +131,7 @@ final class Deployment {
 
   /** Whether a node is right to refuse its start. */
   boolean mayRefuse() {
-    return copied != null;
+    return copied != null || otherSeeds != null;
   }
 
   Machine any() {

@@ -89,6 +89,14 @@ final class Scenario {
 
     if (deployment.shape.isPlaced() && deployment.shape.groups() == 0 && random.nextBoolean()) {
       badDays.recover();
+    } else if (deployment.shape.isPlaced() && random.nextInt(3) == 0) {
+      if (random.nextInt(3) == 0) {
+        badDays.leaveVolumesOver();
+      } else if (deployment.shape.groups() > 0) {
+        badDays.refuseCopies();
+      } else {
+        badDays.restore();
+      }
     }
     kernel.note("STOP");
     deployment.close();

@@ -18,7 +18,6 @@ import io.kvorum.raft.internal.blob.LocalBlobs;
 import io.kvorum.raft.internal.placement.PlacementCatalog;
 import io.kvorum.store.DirectoryLock;
 import io.kvorum.store.DurableFiles;
-import io.kvorum.store.rocks.RocksMvccStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,7 +122,7 @@ public final class RestoredDirectory {
   private Commit write(Path source, long upTo) throws IOException {
     Moment moment = Moment.restoresAll(source, upTo) ? Moment.newest(source, upTo) : null;
     StoreOptions options = settings.storeOptions().withFsmSyncMode(SyncMode.SYNC);
-    try (MvccStore local = RocksMvccStore.open(root.resolve("local"), options)) {
+    try (MvccStore local = settings.environment().store(root.resolve("local"), options)) {
       long unused = local.lastCommitTs(); // it is there now, and empty
     }
     BlobStore blobs = BlobStore.open(root.resolve("parts"));
@@ -161,7 +160,7 @@ public final class RestoredDirectory {
   private Commit writeGroup(BlobStore blobs, Path source, long upTo, boolean isOfMany)
       throws IOException {
     StoreOptions options = settings.storeOptions().withFsmSyncMode(SyncMode.SYNC);
-    try (CheckpointableStore store = RocksMvccStore.open(root.resolve("store"), options)) {
+    try (CheckpointableStore store = settings.environment().store(root.resolve("store"), options)) {
       Commit last =
           isOfMany
               ? Restore.fillOneOfAll(store, blobs, source, upTo, root.resolve(SCRATCH))
