@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
-import org.springframework.core.env.MapPropertySource;
 
 /** Backups and their pruning need only properties. */
 @Timeout(120)
@@ -39,17 +38,7 @@ class BackupSettingsTest {
   @TempDir Path dir;
 
   private AnnotationConfigApplicationContext start(Map<String, String> backup) {
-    Map<String, Object> properties = new HashMap<>();
-    properties.put("kvorum.data-dir", dir.resolve("data").toString());
-    backup.forEach((name, value) -> properties.put("kvorum.backup." + name, value));
-    AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
-    context
-        .getEnvironment()
-        .getPropertySources()
-        .addFirst(new MapPropertySource("test", properties));
-    context.register(KvorumAutoConfiguration.class);
-    context.refresh();
-    return context;
+    return PlainContext.start(dir.resolve("data"), "kvorum.backup.", backup);
   }
 
   private static Map<String, String> bucket(int port) {

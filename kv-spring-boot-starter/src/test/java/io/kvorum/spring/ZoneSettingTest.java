@@ -11,7 +11,6 @@ import io.kvorum.raft.KvNode;
 import io.kvorum.testkit.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
-import org.springframework.core.env.MapPropertySource;
 
 /** The zone of a node needs only a property. */
 @Timeout(180)
@@ -30,17 +28,7 @@ class ZoneSettingTest {
   @TempDir Path dir;
 
   private AnnotationConfigApplicationContext start(Map<String, String> settings) {
-    Map<String, Object> properties = new HashMap<>();
-    properties.put("kvorum.data-dir", dir.resolve("n1").toString());
-    settings.forEach((name, value) -> properties.put("kvorum." + name, value));
-    AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
-    context
-        .getEnvironment()
-        .getPropertySources()
-        .addFirst(new MapPropertySource("test", properties));
-    context.register(KvorumAutoConfiguration.class);
-    context.refresh();
-    return context;
+    return PlainContext.start(dir.resolve("n1"), "kvorum.", settings);
   }
 
   @Test
