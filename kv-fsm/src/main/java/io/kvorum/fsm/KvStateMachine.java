@@ -6,7 +6,6 @@ import io.kvorum.api.InvalidArgumentException;
 import io.kvorum.api.KvException;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreFailedException;
-import io.kvorum.api.SyncMode;
 import io.kvorum.fsm.apply.ApplyItem;
 import io.kvorum.fsm.apply.ApplyLimits;
 import io.kvorum.fsm.apply.ApplyLoop;
@@ -61,8 +60,8 @@ import org.slf4j.event.Level;
  *
  * <p><b>Threads.</b> Ratis calls: its updater thread hands entries over, takes checkpoints and
  * reinitializes; a thread that receives a checkpoint pauses; any thread starts transactions and
- * queries. Entries are written by a thread of this object's own, checkpoints that are due by
- * another thread.
+ * queries. Entries are written by the updater or by a thread of this object's own, checkpoints that
+ * are due by another thread.
  *
  * @hidden
  */
@@ -137,7 +136,8 @@ public final class KvStateMachine extends BaseStateMachine {
     this.log = log;
     this.listener = listener;
     this.clock = new LeaderClock(epochMillis);
-    this.loop = new ApplyLoop(store, new AppliedObserver(), limits, this::expected, "kvorum-apply");
+    this.loop =
+        new ApplyLoop(store, new AppliedObserver(), limits, this::committed, "kvorum-apply");
     this.backlog =
         new Backlog(
             limits.maxQueuedBytes(), this::committed, LONGEST_HOLD_BACK_MILLIS, STANDSTILL_MILLIS);
@@ -210,7 +210,9 @@ public final class KvStateMachine extends BaseStateMachine {
 
   // ---- applying ----------------------------------------------------------------------------
 
-  /** Queues a committed entry; waits while the queue is full. The future holds the reply. */
+  /**
+   * Queues or applies a committed entry; waits while the queue is full. The future holds the reply.
+   */
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = Objects.requireNonNull(transaction.getLogEntry());
@@ -270,11 +272,6 @@ public final class KvStateMachine extends BaseStateMachine {
     loop.fail(DiskFailure.of("the Raft log could not be written", cause));
   }
 
-  /* Only where a batch costs an fsync does it pay to wait for committed entries. */
-  private long expected() {
-    return store.syncMode() == SyncMode.SYNC ? committed() : RaftLog.INVALID_LOG_INDEX;
-  }
-
   private long committed() {
     RaftServer.Division known = division();
     return known == null ? RaftLog.INVALID_LOG_INDEX : known.getRaftLog().getLastCommittedIndex();
@@ -321,7 +318,6 @@ public final class KvStateMachine extends BaseStateMachine {
               if (store.appliedPosition().isAfter(LogPosition.NONE)) {
                 listener.applied(store.appliedPosition());
               }
-              loop.start();
             });
   }
 
@@ -442,7 +438,7 @@ public final class KvStateMachine extends BaseStateMachine {
     }
   }
 
-  /* Runs on the apply thread. */
+  /* Runs on the thread that applies. */
   private final class AppliedObserver implements ApplyLoop.Observer {
 
     @Override

@@ -5,12 +5,19 @@ import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.StoreCorruptException;
 import io.kvorum.api.StoreFailedException;
+import io.kvorum.api.SyncMode;
 import io.kvorum.fsm.interpret.ExpiredLease;
 import io.kvorum.fsm.wire.Command;
 import io.kvorum.fsm.wire.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.Message;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread that writes committed entries to the store, in apply batches.
+ * Writes committed entries to the store, in apply batches, one batch at a time. The thread that
+ * hands over the last committed entry applies it, which saves a lone write a change of threads.
+ * Entries that others follow go to a thread of the loop, which ends when it is idle.
  *
  * <p>Invariants (the numbers are those of the durability argument):
  *
@@ -35,7 +44,8 @@ import org.slf4j.LoggerFactory;
 public final class ApplyLoop {
 
   /**
-   * The events for the owner of the loop, reported on the loop's thread. Methods must not block.
+   * The events for the owner of the loop, reported on the thread that applies. Methods must not
+   * block.
    */
   public interface Observer {
 
@@ -58,39 +68,58 @@ public final class ApplyLoop {
   /* Far more than the way from Ratis's log to here takes, far less than a slow disk's fsync. */
   private static final long GATHER_NANOS = 1_000_000;
 
+  private static final long IDLE_SECONDS = 5;
+
   private static final Logger LOG = LoggerFactory.getLogger(ApplyLoop.class);
 
   // Immutable after construction.
   private final CheckpointableStore store;
   private final Observer observer;
   private final ApplyQueue queue;
-  private final Thread thread;
+  private final LongSupplier committed;
+  private final String name;
+  private final ExecutorService worker;
+  private final ReentrantLock applying = new ReentrantLock();
 
+  private final AtomicBoolean isRequested = new AtomicBoolean(); // of the worker
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
   /**
-   * @param expected index of the last entry that is certain to come and worth a wait, as one fsync
-   *     for several is; -1 for none
+   * @param committed index of the last entry that is known to be committed; -1 for none
    */
   public ApplyLoop(
       CheckpointableStore store,
       Observer observer,
       ApplyLimits limits,
-      LongSupplier expected,
+      LongSupplier committed,
       String name) {
     this.store = store;
     this.observer = observer;
-    this.queue = new ApplyQueue(limits, expected, GATHER_NANOS);
-    this.thread = new Thread(this::run, name);
-    this.thread.setDaemon(true);
+    this.committed = committed;
+    this.name = name;
+    this.queue = new ApplyQueue(limits, this::expected, GATHER_NANOS);
+    this.worker =
+        new ThreadPoolExecutor(
+            0,
+            1,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            work -> {
+              Thread thread = new Thread(work, name);
+              thread.setDaemon(true);
+              return thread;
+            },
+            new ThreadPoolExecutor.DiscardPolicy()); // a close refuses what is queued
   }
 
-  public void start() {
-    thread.start();
+  /* Only where a batch costs an fsync does it pay to wait for committed entries. */
+  private long expected() {
+    return store.syncMode() == SyncMode.SYNC ? committed.getAsLong() : -1;
   }
 
   /**
-   * Hands an entry over. Waits while the queue is full.
+   * Hands an entry over, and may apply it. Waits while the queue is full. One thread at a time.
    *
    * @throws StoreFailedException if the loop has failed or was closed
    */
@@ -103,6 +132,16 @@ public final class ApplyLoop {
       Thread.currentThread().interrupt();
       throw new StoreFailedException(
           "interrupted before the entry at " + item.position() + " was queued", e);
+    }
+    if (item.position().index() == committed.getAsLong() && applying.tryLock()) {
+      applyQueued(false);
+    } else if (!isRequested.getAndSet(true)) {
+      worker.execute(
+          () -> {
+            applying.lock();
+            isRequested.set(false);
+            applyQueued(true);
+          });
     }
   }
 
@@ -133,15 +172,17 @@ public final class ApplyLoop {
   /**
    * Ends the loop; the batch that is being written is finished first, the queued entries are not.
    *
-   * @return false if the thread had not ended when the timeout passed
+   * @return false if that batch was not finished when the timeout passed
    */
   public boolean close(long timeoutMillis) throws InterruptedException {
     List<ApplyItem> rest = queue.close();
-    if (thread != Thread.currentThread() && thread.isAlive()) {
-      thread.join(timeoutMillis);
+    worker.shutdown();
+    boolean isIdle = applying.tryLock(timeoutMillis, TimeUnit.MILLISECONDS);
+    if (isIdle) {
+      applying.unlock();
     }
     refuse(rest);
-    return thread == Thread.currentThread() || !thread.isAlive();
+    return isIdle;
   }
 
   /** An exception that says that nothing is applied any more, and why. */
@@ -152,15 +193,18 @@ public final class ApplyLoop {
         : new StoreFailedException("the state machine has stopped: " + first, first);
   }
 
-  private void run() {
+  /* With the lock, which it releases. */
+  private void applyQueued(boolean gathers) {
     List<ApplyItem> group = List.of();
     try {
-      for (group = queue.take(); !group.isEmpty(); group = queue.take()) {
+      for (group = queue.take(gathers); !group.isEmpty(); group = queue.take(gathers)) {
         apply(group);
         queue.done();
       }
     } catch (Throwable t) {
       fail(t, group);
+    } finally {
+      applying.unlock();
     }
   }
 
@@ -253,7 +297,7 @@ public final class ApplyLoop {
     refuse(group);
     refuse(rest);
     if (first) {
-      LOG.error("{}: stopped for good", thread.getName(), cause);
+      LOG.error("{}: stopped for good", name, cause);
       observer.failed(cause);
     }
   }

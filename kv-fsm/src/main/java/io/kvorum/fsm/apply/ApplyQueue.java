@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The entries between Ratis, which hands them over one by one, and the apply thread, which takes
- * them in batches. Any number of threads may add; one takes.
+ * The entries between Ratis, which hands them over one by one, and the thread that takes them in
+ * batches. Any number of threads may add; one at a time takes.
  *
  * <p>Invariants: (1) entries leave in the order they came; (2) the bytes that wait are at most the
  * limit, or one entry; (3) once closed, nothing is added or taken any more.
@@ -62,17 +62,17 @@ public final class ApplyQueue {
   }
 
   /**
-   * Takes the queued entries, up to the limits of a batch. Waits when there is nothing, and for a
-   * bounded time for entries that are committed already, and so are on their way: they may share
-   * the batch's write. The batch counts as being worked on until {@link #done}.
+   * Takes the queued entries, up to the limits of a batch. The batch counts as being worked on
+   * until {@link #done}.
    *
-   * @return empty when the queue is closed
+   * @param gathers whether to wait, for a bounded time, for entries that are committed already, and
+   *     so are on their way: they may share the batch's write
+   * @return empty when the queue is empty or closed
    */
-  synchronized List<ApplyItem> take() throws InterruptedException {
-    while (!closed && items.isEmpty()) {
-      wait();
+  synchronized List<ApplyItem> take(boolean gathers) throws InterruptedException {
+    if (gathers && !items.isEmpty()) {
+      gather();
     }
-    gather();
     List<ApplyItem> batch = new ArrayList<>();
     long bytes = 0;
     while (!closed && !items.isEmpty() && batch.size() < limits.maxGroupEntries()) {

@@ -25,7 +25,7 @@ final class ApplyQueueTest {
   void takesWhatIsThereUpToTheLimits() throws Exception {
     ApplyQueue queue = queue(new ApplyLimits(3, 2 * ITEM_BYTES));
     assertThat(queue.add(item(0, 1000))).isTrue();
-    assertThat(indexes(queue.take())).containsExactly(0L);
+    assertThat(indexes(queue.take(true))).containsExactly(0L);
     for (int i = 1; i <= 3; i++) {
       assertThat(queue.add(item(i, 1000))).isTrue();
     }
@@ -33,9 +33,9 @@ final class ApplyQueueTest {
       assertThat(queue.add(item(i, 0))).isTrue();
     }
 
-    assertThat(indexes(queue.take())).as("bounded by bytes").containsExactly(1L, 2L);
-    assertThat(indexes(queue.take())).as("bounded by count").containsExactly(3L, 4L, 5L);
-    assertThat(indexes(queue.take())).containsExactly(6L, 7L, 8L);
+    assertThat(indexes(queue.take(true))).as("bounded by bytes").containsExactly(1L, 2L);
+    assertThat(indexes(queue.take(true))).as("bounded by count").containsExactly(3L, 4L, 5L);
+    assertThat(indexes(queue.take(true))).containsExactly(6L, 7L, 8L);
   }
 
   /** Committed in one step, handed over one by one: they share one write. */
@@ -44,7 +44,7 @@ final class ApplyQueueTest {
     expected = 0;
     ApplyQueue queue = new ApplyQueue(new ApplyLimits(100, 1 << 20), () -> expected, FOR_EVER);
     assertThat(queue.add(item(0, 1))).isTrue();
-    assertThat(indexes(queue.take())).as("a lone writer does not wait").containsExactly(0L);
+    assertThat(indexes(queue.take(true))).as("a lone writer does not wait").containsExactly(0L);
 
     expected = 3;
     assertThat(queue.add(item(1, 1))).isTrue();
@@ -58,7 +58,7 @@ final class ApplyQueueTest {
     for (int i = 4; i < 110; i++) {
       assertThat(queue.add(item(i, 1))).isTrue();
     }
-    assertThat(queue.take()).as("not beyond the limits of a group").hasSize(100);
+    assertThat(queue.take(true)).as("not beyond the limits of a group").hasSize(100);
   }
 
   @Test
@@ -66,7 +66,7 @@ final class ApplyQueueTest {
     expected = 5;
     ApplyQueue queue = new ApplyQueue(ApplyLimits.defaults(), () -> expected, 1000);
     assertThat(queue.add(item(0, 1))).isTrue();
-    assertThat(indexes(queue.take())).containsExactly(0L);
+    assertThat(indexes(queue.take(true))).containsExactly(0L);
   }
 
   /** Takes a group on a thread that has begun to wait for more of it. */
@@ -76,7 +76,7 @@ final class ApplyQueueTest {
         new Thread(
             () -> {
               try {
-                group.complete(indexes(queue.take()));
+                group.complete(indexes(queue.take(true)));
               } catch (InterruptedException e) {
                 group.completeExceptionally(e);
               }
@@ -95,7 +95,7 @@ final class ApplyQueueTest {
     ApplyQueue queue = queue(new ApplyLimits(10, 1));
     assertThat(queue.add(item(0, 5000))).isTrue();
 
-    assertThat(indexes(queue.take())).containsExactly(0L);
+    assertThat(indexes(queue.take(true))).containsExactly(0L);
   }
 
   @Test
@@ -109,11 +109,11 @@ final class ApplyQueueTest {
     await().until(() -> adder.getState() == Thread.State.WAITING);
     assertThat(fifth).isNotDone();
 
-    assertThat(indexes(queue.take())).containsExactly(0L);
+    assertThat(indexes(queue.take(true))).containsExactly(0L);
 
     assertThat(fifth.get()).isTrue();
     for (long i = 1; i <= 4; i++) {
-      assertThat(indexes(queue.take())).containsExactly(i);
+      assertThat(indexes(queue.take(true))).containsExactly(i);
     }
   }
 
@@ -129,7 +129,7 @@ final class ApplyQueueTest {
 
     assertThat(second.get()).isFalse();
     assertThat(queue.add(item(2, 0))).isFalse();
-    assertThat(queue.take()).isEmpty();
+    assertThat(queue.take(true)).isEmpty();
     assertThat(queue.awaitDone(1000)).isFalse();
   }
 
@@ -139,7 +139,7 @@ final class ApplyQueueTest {
     assertThat(queue.awaitDone(1000)).isTrue();
     assertThat(queue.add(item(0, 0))).isTrue();
     assertThat(queue.awaitDone(1)).isFalse();
-    assertThat(queue.take()).hasSize(1);
+    assertThat(queue.take(true)).hasSize(1);
     assertThat(queue.awaitDone(1)).isFalse();
 
     assertThat(queue.add(item(1, 0))).isTrue();
@@ -156,7 +156,7 @@ final class ApplyQueueTest {
     waiter.start();
     await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
     queue.done();
-    assertThat(queue.take()).hasSize(1);
+    assertThat(queue.take(true)).hasSize(1);
     assertThat(queue.add(item(2, 0))).isTrue();
     assertThat(first).as("entry 1 is not done").isNotDone();
     queue.done();

@@ -218,7 +218,7 @@ final class CheckpointRenameTest {
   private ApplyLoop started(CheckpointableStore store) {
     ApplyLoop loop =
         new ApplyLoop(store, new Remembered(), ApplyLimits.defaults(), () -> -1, "apply");
-    loop.start();
+
     return loop;
   }
 

@@ -66,7 +66,7 @@ final class HeldCheckpointProperties {
     Run(Path dir) throws Exception {
       store = StoreKind.MEMORY.open(dir);
       loop = new ApplyLoop(store, new Silent(), ApplyLimits.defaults(), () -> -1, "apply");
-      loop.start();
+
       CheckpointStorage storage = new CheckpointStorage();
       storage.init(dir.resolve("sm"), dir.resolve("tmp"));
       checkpointer =

@@ -197,7 +197,7 @@ class IssuedFilesTest {
     ManagedChannel channel =
         Dialling.begin(
                 NettyChannelBuilder.forAddress(server.getListenSockets().get(0)),
-                transport.dialling().toAll())
+                transport.dialling().to(host))
             .overrideAuthority(host + ":" + server.getPort())
             .build();
     try {

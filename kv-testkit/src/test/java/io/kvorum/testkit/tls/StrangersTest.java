@@ -164,10 +164,7 @@ class StrangersTest {
     refusesAdministrators(channel("n1", OPTIONS.get("n2").transport().dialling()));
     try (KvNode plain = KvNode.open(folder.resolve("plain"))) {
       refusesAdministrators(
-          GrpcNetwork.channel(
-              plain.members().values().iterator().next().address(),
-              LONGEST,
-              Dialling.PLAIN.toAll()));
+          GrpcNetwork.channel(plain.members().values().iterator().next().address(), LONGEST, null));
     }
   }
 
@@ -213,7 +210,7 @@ class StrangersTest {
   }
 
   private static ManagedChannel channel(String to, Dialling dialling) {
-    return GrpcNetwork.channel(ADDRESSES.get(to), LONGEST, dialling.toAll());
+    return GrpcNetwork.channel(ADDRESSES.get(to), LONGEST, dialling.to(ADDRESSES.get(to)));
   }
 
   private static PeerLinks links(String from) {

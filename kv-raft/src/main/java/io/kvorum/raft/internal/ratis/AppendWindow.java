@@ -8,7 +8,7 @@ import java.util.Deque;
 /**
  * Bounds the appends that a follower has not answered, and so holds on its heap. Two appends keep a
  * low-latency link busy, as entries that arrive together travel together. A high-latency link gets
- * more appends, if they are small. Thread-safe.
+ * more appends, if they are small. One thread at a time.
  */
 public final class AppendWindow {
 
@@ -18,19 +18,19 @@ public final class AppendWindow {
   /** A further append is sent while the appends in flight have fewer bytes. */
   private static final long SMALL_BYTES = 1024 * 1024;
 
-  private record Sent(long lastIndex, long bytes, long nanos) {}
+  private record Sent(long firstIndex, long lastIndex, long bytes, long nanos) {}
 
   private final Deque<Sent> unanswered = new ArrayDeque<>();
   private final Pacing pacing = new Pacing();
   private long bytes;
 
-  synchronized void sent(long lastIndex, long size, long now) {
-    unanswered.add(new Sent(lastIndex, size, now));
+  void sent(long firstIndex, long lastIndex, long size, long now) {
+    unanswered.add(new Sent(firstIndex, lastIndex, size, now));
     bytes += size;
   }
 
   /** The follower holds the log up to an index. */
-  synchronized void matched(long index, long now) {
+  void matched(long index, long now) {
     while (!unanswered.isEmpty() && unanswered.element().lastIndex() <= index) {
       Sent answered = unanswered.remove();
       bytes -= answered.bytes();
@@ -41,13 +41,23 @@ public final class AppendWindow {
   /**
    * No answer is awaited any more: the stream has broken, or the follower has refused an append.
    */
-  synchronized void clear() {
+  void clear() {
     unanswered.clear();
     bytes = 0;
   }
 
-  synchronized boolean isFull() {
-    return unanswered.size() >= OF_ANY_SIZE
-        && (bytes >= SMALL_BYTES || pacing.spacingNanos() == Pacing.NO_OVERLAP);
+  boolean isEmpty() {
+    return unanswered.isEmpty();
+  }
+
+  /** The first entry that awaits an answer, or the given index if none does. */
+  long firstIndex(long otherwise) {
+    return unanswered.isEmpty() ? otherwise : unanswered.element().firstIndex();
+  }
+
+  boolean isFull() {
+    return unanswered.size() >= Pacing.MOST
+        || (unanswered.size() >= OF_ANY_SIZE
+            && (bytes >= SMALL_BYTES || pacing.spacingNanos() == Pacing.NO_OVERLAP));
   }
 }

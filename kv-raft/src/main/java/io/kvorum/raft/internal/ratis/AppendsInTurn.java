@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Ticker;
 import java.util.EnumSet;
 import java.util.Map;
@@ -15,7 +16,6 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChu
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -93,6 +93,11 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
     /** How many appends have been begun for a leader and have not ended, a cut included. */
     int appendsUnderWay();
 
+    /** Whether it follows the leader of this term, and has nothing to write down for that. */
+    default boolean follows(long term) {
+      return false;
+    }
+
     /** Whether its server still runs, and is not about to close. */
     default boolean isAlive() {
       return true;
@@ -113,6 +118,10 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
 
   private static final Logger LOG = LoggerFactory.getLogger(AppendsInTurn.class);
   private static final long POLL_MILLIS = 1;
+
+  /* So many short appends fit into the queue of the log's writer, and so never wait for it. */
+  private static final int MOST_QUEUED = 2 * Pacing.MOST;
+  private static final int SHORT_BYTES = 1 << 20;
 
   private final long maxWaitMillis;
   private final Map<ByteString, Turn> turns = new ConcurrentHashMap<>();
@@ -146,6 +155,7 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
     final ReentrantLock lock = new ReentrantLock(true);
     final Parts parts;
     volatile @Nullable Log log;
+    long longUpTo = -1; // guarded by lock; the last entry of the last append that was not short
 
     Turn(Parts parts) {
       this.parts = parts;
@@ -154,6 +164,45 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
     boolean isAlive() {
       Log current = log;
       return current == null || current.isAlive();
+    }
+  }
+
+  /**
+   * Runs the handling of an append or a heartbeat on this thread, if that waits for nothing:
+   * neither for its turn, nor for a new term to be written, nor for a slow disk.
+   *
+   * @return whether it has run
+   */
+  boolean atOnce(AppendEntriesRequestProto append, Runnable handling) {
+    Turn turn = turns.get(append.getServerRequest().getRaftGroupId().getId());
+    if (turn == null || !turn.lock.tryLock()) {
+      return false;
+    }
+    try {
+      boolean isQuick = isQuick(append, turn);
+      if (isQuick) {
+        handling.run();
+      }
+      return isQuick;
+    } finally {
+      turn.lock.unlock();
+    }
+  }
+
+  private static boolean isQuick(AppendEntriesRequestProto append, Turn turn) {
+    Log log = turn.log;
+    if (log == null || !log.follows(append.getLeaderTerm())) {
+      return false;
+    } else if (append.getEntriesCount() == 0) {
+      return true;
+    }
+    try {
+      long last = log.lastIndex();
+      return append.getEntries(0).getIndex() == last + 1
+          && log.fsyncedIndex() >= Math.max(turn.longUpTo, last - MOST_QUEUED)
+          && append.getSerializedSize() <= SHORT_BYTES;
+    } catch (IllegalStateException e) {
+      return false; // the log has closed
     }
   }
 
@@ -171,7 +220,7 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
       public void onCancel() {
         // A server that closes breaks off the streams to it. Ratis would warn of each.
         // So does a leader that closes, with its streams of appends.
-        if (!isOfAppends(call) && turns.values().stream().anyMatch(Turn::isAlive)) {
+        if (!QuickAppends.isOfAppends(call) && turns.values().stream().anyMatch(Turn::isAlive)) {
           super.onCancel();
         }
       }
@@ -189,21 +238,26 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
           if (message instanceof StartLeaderElectionRequestProto) {
             super.onMessage(message);
           } else if (mayGoOn(message, call, turn)) {
-            handOn(message, turn.parts, Objects.requireNonNull(turn.log));
+            handOn(message, turn, Objects.requireNonNull(turn.log));
           }
         } finally {
           turn.lock.unlock();
         }
       }
 
-      private void handOn(Q message, Parts parts, Log log) {
+      private void handOn(Q message, Turn turn, Log log) {
         if (message instanceof InstallSnapshotRequestProto part) {
           commitWhatIsHeld(part, log);
           SnapshotChunkProto chunk = part.getSnapshotChunk();
-          parts.beforePart(chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
+          turn.parts.beforePart(chunk.getRequestId(), part.getSerializedSize(), chunk.getDone());
           super.onMessage(withoutOldMembers(message, log));
         } else {
-          append(((AppendEntriesRequestProto) message).getEntries(0).getIndex(), message, log);
+          AppendEntriesRequestProto append = (AppendEntriesRequestProto) message;
+          long first = append.getEntries(0).getIndex();
+          if (append.getSerializedSize() > SHORT_BYTES) {
+            turn.longUpTo = first + append.getEntriesCount() - 1;
+          }
+          append(first, message, log);
         }
       }
 
@@ -217,12 +271,6 @@ public final class AppendsInTurn implements GrpcServices.Customizer, ServerInter
         }
       }
     };
-  }
-
-  private static boolean isOfAppends(ServerCall<?, ?> call) {
-    return RaftServerProtocolServiceGrpc.getAppendEntriesMethod()
-        .getFullMethodName()
-        .equals(call.getMethodDescriptor().getFullMethodName());
   }
 
   /* Null for a message that waits for no turn, such as a heartbeat. */

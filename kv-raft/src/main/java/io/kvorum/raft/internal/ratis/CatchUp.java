@@ -9,11 +9,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
-import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * Brings back one follower that is behind the start of the leader's log: the follower is sent the
  * newest checkpoint, and then the log after it. Both are held until the follower keeps up.
  *
- * <p>Confined to the appender's thread; any thread may ask for the error and the checkpoint.
+ * <p>Confined to the appender's passes; any thread may ask for the error and the checkpoint.
  */
 final class CatchUp implements AutoCloseable {
 
@@ -46,13 +44,13 @@ final class CatchUp implements AutoCloseable {
   /** A follower that has not answered anything for so long is away. */
   private static final long AWAY_MILLIS = 120_000;
 
-  private static final int LONGEST_ANSWER_BYTES = 1 << 20;
   private static final long PAUSE_MILLIS = 1_000; // after a copy that has failed
   private static final long SHORT_ROUND_MILLIS = 1_000;
 
   private final LogAppender appender;
   private final FollowerInfo follower;
   private final KvStateMachine machine;
+  private final RaftConnections connections;
 
   private volatile @Nullable HeldCheckpoint held;
   private @Nullable CheckpointCopy copy;
@@ -62,7 +60,8 @@ final class CatchUp implements AutoCloseable {
   private long roundNanos;
   private long roundEnd;
 
-  CatchUp(LogAppender appender, KvStateMachine machine) {
+  CatchUp(LogAppender appender, KvStateMachine machine, RaftConnections connections) {
+    this.connections = connections;
     this.appender = appender;
     this.follower = appender.getFollower();
     this.machine = machine;
@@ -87,8 +86,9 @@ final class CatchUp implements AutoCloseable {
    * Takes note of how far the follower has come. To be called often.
    *
    * @param isHeldBack whether it must stay a learner
+   * @return whether the follower has just installed the checkpoint
    */
-  void poll(BooleanSupplier isHeldBack) {
+  boolean poll(BooleanSupplier isHeldBack) {
     if (!follower.hasAttemptedToInstallSnapshot()
         && !isHeldBack.getAsBoolean()
         && copy == null
@@ -96,16 +96,17 @@ final class CatchUp implements AutoCloseable {
       follower.setAttemptedToInstallSnapshot();
     }
     if (held == null) {
-      return;
+      return false;
     }
+    boolean isInstalled = false;
     if (copy != null) {
-      pollCopy(copy, held);
+      isInstalled = pollCopy(copy, held);
     } else if (follower.getMatchIndex() >= roundEnd) {
       if (millisSince(roundNanos) < SHORT_ROUND_MILLIS) {
         LOG.info("{}: it keeps up again", follower.getName());
         problem = null;
         close();
-        return;
+        return false;
       }
       beginRound();
     }
@@ -116,16 +117,17 @@ final class CatchUp implements AutoCloseable {
     if (held != null) {
       held.reached(copy == null ? follower.getMatchIndex() : -1);
     }
+    return isInstalled;
   }
 
-  private void pollCopy(CheckpointCopy current, HeldCheckpoint sent) {
+  private boolean pollCopy(CheckpointCopy current, HeldCheckpoint sent) {
     long index = sent.snapshot().getIndex();
     if (!current.end().isDone()) {
       boolean answers = follower.getLastRpcResponseTime().elapsedTimeMs() < PAUSE_MILLIS;
       if (answers && current.waitingMillis() > LOST_MILLIS) {
         giveUp("a part had no answer for " + current.waitingMillis() + " ms", null);
       }
-      return;
+      return false;
     }
     InstallSnapshotReplyProto answer;
     try {
@@ -133,7 +135,7 @@ final class CatchUp implements AutoCloseable {
     } catch (CompletionException e) {
       machine.checkpointer().doubt(); // a follower refuses a file that differs from its hash
       giveUp(String.valueOf(e.getCause()), e.getCause());
-      return;
+      return false;
     }
     switch (answer.getResult()) {
       case SUCCESS, ALREADY_INSTALLED -> {
@@ -143,6 +145,7 @@ final class CatchUp implements AutoCloseable {
         copy = null;
         problem = "it has its copy of the data, and gets what was written meanwhile";
         beginRound();
+        return true;
       }
       case NOT_LEADER -> {
         giveUp("it knows a newer leader", null);
@@ -150,6 +153,7 @@ final class CatchUp implements AutoCloseable {
       }
       default -> giveUp("it answered " + answer.getResult(), null);
     }
+    return false;
   }
 
   private void beginRound() {
@@ -184,16 +188,11 @@ final class CatchUp implements AutoCloseable {
     held = newest;
     copy =
         new CheckpointCopy(
-            connection(),
+            connections.forCopy(follower.getId().toString()),
             appender
                 .newInstallSnapshotRequests(UUID.randomUUID().toString(), newest.snapshot())
                 .iterator());
-    var unused = copy.end().whenComplete((answer, e) -> appender.getEventAwaitForSignal().signal());
-  }
-
-  private ManagedChannel connection() {
-    RaftServerRpc connections = appender.getServer().getRaftServer().getServerRpc();
-    return ((GuardedServices) connections).dial(follower.getPeer(), LONGEST_ANSWER_BYTES);
+    var unused = copy.end().whenComplete((answer, e) -> appender.notifyLogAppender());
   }
 
   private static long millisSince(long begin) {

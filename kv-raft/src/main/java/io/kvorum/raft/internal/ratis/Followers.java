@@ -2,6 +2,8 @@
 package io.kvorum.raft.internal.ratis;
 
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,18 +11,18 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of the replicas to which this replica sends a group's log, while it leads that
- * group. New members are among them before they vote. Any thread.
+ * The progress of the replicas to which this node sends a group's log, while it leads that group.
+ * New members are among them before they vote. Any thread.
  */
 public final class Followers {
 
-  /** One follower, as its appender thread knows it. */
+  /** One follower, as its appender knows it. No method waits. */
   interface Follower {
 
     /** The last entry of the log that the follower is known to have. */
@@ -35,47 +37,98 @@ public final class Followers {
     /** Has Ratis give the follower up, if it is a newcomer. */
     void abandon();
 
-    /** The heartbeat to send now, if the follower is to get no other message; otherwise null. */
+    /** The log or its commit index has grown. */
+    void notifyLogAppender();
+
+    /** Sends the follower the commit index now, unless it has said that it knows. */
+    void triggerHeartbeat();
+
+    /** A heartbeat that may travel with those of other groups; null unless the follower is idle. */
     @Nullable AppendEntriesRequestProto heartbeat();
 
-    /**
-     * The follower has answered such a heartbeat.
-     *
-     * @param sent when the heartbeat was sent
-     */
-    void answered(AppendEntriesReplyProto reply, Timestamp sent);
+    /** The follower has answered such a heartbeat. */
+    void answered(AppendEntriesReplyProto reply);
+
+    /** Sends a heartbeat of its own, unless the follower has just answered. */
+    void tick();
   }
 
-  private record Key(UUID group, String id) {}
-
-  private final Map<Key, Follower> followers = new ConcurrentHashMap<>();
+  private final Map<UUID, Map<String, Follower>> followers = new ConcurrentHashMap<>();
+  private final Predicate<UUID> commit;
 
   /* Learners that must not vote yet, regardless of their logs, each with the reason. */
   private final Map<UUID, ConcurrentMap<String, String>> heldBack = new ConcurrentHashMap<>();
+
+  /** Leaves all commits to Ratis. */
+  public Followers() {
+    this(group -> false);
+  }
+
+  /**
+   * @param commit see {@link Shortcuts#commit}
+   */
+  Followers(Predicate<UUID> commit) {
+    this.commit = commit;
+  }
+
+  /** A follower of a group holds more now. False if Ratis must be told. */
+  boolean commit(UUID group) {
+    return commit.test(group);
+  }
 
   ConcurrentMap<String, String> heldBack(UUID group) {
     return heldBack.computeIfAbsent(group, id -> new ConcurrentHashMap<>());
   }
 
-  void begin(UUID group, String id, Follower follower) {
-    followers.put(new Key(group, id), follower);
+  synchronized void begin(UUID group, String id, Follower follower) {
+    followers.computeIfAbsent(group, first -> new ConcurrentHashMap<>()).put(id, follower);
   }
 
-  /** Another thread may have taken its place. */
-  void end(UUID group, String id, Follower follower) {
-    boolean unused = followers.remove(new Key(group, id), follower);
+  /** Another appender may have taken its place. */
+  synchronized void end(UUID group, String id, Follower follower) {
+    Map<String, Follower> ofGroup = followers.get(group);
+    if (ofGroup != null && ofGroup.remove(id, follower) && ofGroup.isEmpty()) {
+      followers.remove(group);
+    }
+  }
+
+  private Map<String, Follower> of(UUID group) {
+    return followers.getOrDefault(group, Map.of());
   }
 
   /** All followers, by the names of their replicas. */
   Map<String, List<Follower>> byReplica() {
     Map<String, List<Follower>> byReplica = new HashMap<>();
-    followers.forEach(
-        (key, follower) ->
-            byReplica.computeIfAbsent(key.id(), id -> new ArrayList<>()).add(follower));
+    for (Map<String, Follower> ofGroup : followers.values()) {
+      ofGroup.forEach(
+          (id, follower) ->
+              byReplica.computeIfAbsent(id, first -> new ArrayList<>()).add(follower));
+    }
     return byReplica;
   }
 
   Optional<Follower> find(UUID group, String id) {
-    return Optional.ofNullable(followers.get(new Key(group, id)));
+    return Optional.ofNullable(of(group).get(id));
+  }
+
+  void notifyAppenders(UUID group) {
+    of(group).values().forEach(Follower::notifyLogAppender);
+  }
+
+  /**
+   * The last entry that a majority of these voters hold.
+   *
+   * @param own the last entry that the leader has fsynced
+   */
+  long heldByMajority(UUID group, Collection<String> voters, String leader, long own) {
+    Map<String, Follower> ofGroup = of(group);
+    long[] held = new long[voters.size()];
+    int count = 0;
+    for (String voter : voters) {
+      Follower follower = ofGroup.get(voter);
+      held[count++] = voter.equals(leader) ? own : follower == null ? -1 : follower.matchIndex();
+    }
+    Arrays.sort(held);
+    return held[(count - 1) / 2];
   }
 }

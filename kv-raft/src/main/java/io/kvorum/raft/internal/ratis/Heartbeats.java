@@ -21,19 +21,16 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
-import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the heartbeats of all quiet groups that this node leads in one message to each other node,
- * and receives the heartbeats of other nodes. Without this class, each group sends its own
- * heartbeat to each of its followers.
+ * The one timer for the heartbeats of all groups that this node leads. Those of its idle groups go
+ * in one message to each other node. It also receives such messages.
  *
- * <p>The appender of a follower still sends a heartbeat by itself when it has heard nothing for
- * half an election timeout. So a message that is lost, refused or late costs nothing but more
- * messages.
+ * <p>Any other follower gets a tick, at which its appender sends a heartbeat of its own. So does a
+ * follower for which the shared message has failed.
  */
 public final class Heartbeats implements AutoCloseable {
 
@@ -58,7 +55,12 @@ public final class Heartbeats implements AutoCloseable {
     this.followers = followers;
     this.groups = groups;
     this.guard = guard;
-    this.periodMillis = Math.max(1, electionMinMillis / 3);
+    this.periodMillis = periodMillis(electionMinMillis);
+  }
+
+  /** The time between two ticks. */
+  static long periodMillis(long electionMinMillis) {
+    return Math.max(1, electionMinMillis / 3);
   }
 
   /**
@@ -67,76 +69,74 @@ public final class Heartbeats implements AutoCloseable {
    * @param links ask another node
    */
   public void start(String node, Peers links) {
-    // A dedicated thread, because a group whose log waits for the disk blocks the sender.
+    // A thread of its own: no slow task of another timer may cost a leadership.
     Scheduler.SYSTEM.start("kvorum-" + node + "-heartbeats", () -> run(links));
   }
 
   private void run(Peers links) {
     try {
       while (!closing.await(periodMillis, TimeUnit.MILLISECONDS)) {
-        followers
-            .byReplica()
-            .forEach(
-                (replica, all) -> {
-                  if (all.size() > 1) {
-                    sendIfPossible(all, links, replica);
-                  }
-                });
+        try {
+          followers.byReplica().forEach((replica, all) -> send(all, links, replica));
+        } catch (RuntimeException e) {
+          Scheduler.SYSTEM.reportStep(e);
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /* A group may lose its leadership, or close, while it is asked: the next round skips that group.
-   * */
-  private static void sendIfPossible(List<Followers.Follower> all, Peers links, String replica) {
-    try {
-      send(all, links, replica);
-    } catch (RuntimeException e) {
-      Scheduler.SYSTEM.reportStep(e);
-    }
-  }
-
   private static void send(List<Followers.Follower> all, Peers links, String replica) {
-    List<Followers.Follower> quiet = new ArrayList<>();
+    List<Followers.Follower> idle = new ArrayList<>();
     List<ByteString> beats = new ArrayList<>();
-    Timestamp sent = Timestamp.currentTime();
     for (Followers.Follower follower : all) {
-      AppendEntriesRequestProto beat = follower.heartbeat();
-      if (beat != null) {
-        quiet.add(follower);
+      AppendEntriesRequestProto beat = all.size() > 1 ? heartbeatOf(follower) : null;
+      if (beat == null) {
+        follower.tick();
+      } else {
+        idle.add(follower);
         beats.add(beat.toByteString());
       }
     }
     if (beats.isEmpty()) {
       return;
     }
-    CompletableFuture<Void> unused =
+    Scheduler.SYSTEM.watch(
         links
             .call(replica, new PeerRequest.Heartbeats(beats))
             .thenAccept(
                 response -> {
                   List<ByteString> replies =
                       response.answer().map(PeerAnswer.Heartbeats::replies).orElse(List.of());
-                  if (replies.size() == quiet.size()) {
-                    for (int i = 0; i < quiet.size(); i++) {
-                      answered(quiet.get(i), replies.get(i), sent);
-                    }
+                  for (int i = 0; i < idle.size(); i++) {
+                    answered(
+                        idle.get(i),
+                        replies.size() == idle.size() ? replies.get(i) : ByteString.EMPTY);
                   }
-                })
-            .exceptionally(e -> null); // each appender sends its own
+                }));
   }
 
-  private static void answered(Followers.Follower follower, ByteString reply, Timestamp sent) {
-    if (reply.isEmpty()) {
-      return;
-    }
+  /* A group may lose its leadership, or close, while it is asked. */
+  private static @Nullable AppendEntriesRequestProto heartbeatOf(Followers.Follower follower) {
     try {
-      follower.answered(AppendEntriesReplyProto.parseFrom(reply), sent);
+      return follower.heartbeat();
+    } catch (RuntimeException e) {
+      Scheduler.SYSTEM.reportStep(e);
+      return null;
+    }
+  }
+
+  private static void answered(Followers.Follower follower, ByteString reply) {
+    try {
+      if (!reply.isEmpty()) {
+        follower.answered(AppendEntriesReplyProto.parseFrom(reply));
+        return;
+      }
     } catch (InvalidProtocolBufferException e) {
       LOG.debug("a reply to a heartbeat cannot be read", e);
     }
+    follower.tick();
   }
 
   /** Hands heartbeats to the groups of this node. The future never fails. */

@@ -7,11 +7,14 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
- * Wakes one thread, also if it begins to wait only after the signal. Ratis's own class forgets such
- * a signal, so an appender that has just found nothing to send would sleep until its next
- * heartbeat.
+ * Wakes Ratis's updater, also if that begins to wait only after the signal. Ratis's own class
+ * forgets such a signal: an entry that commits just then is applied 100 ms later, at the updater's
+ * next look.
  */
 final class KeptSignal extends AwaitForSignal {
+
+  /** No signal is lost, so the updater sleeps this many times as long as it asks for. */
+  private static final int LONGER = 20;
 
   private final BlockingQueue<Boolean> kept = new ArrayBlockingQueue<>(1);
 
@@ -24,15 +27,9 @@ final class KeptSignal extends AwaitForSignal {
     kept.take();
   }
 
-  /* Ratis stops an appender by an interrupt, and would warn of the exception. */
   @Override
-  public boolean await(long time, TimeUnit unit) {
-    try {
-      return kept.poll(time, unit) != null;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+  public boolean await(long time, TimeUnit unit) throws InterruptedException {
+    return kept.poll(LONGER * time, unit) != null;
   }
 
   @Override

@@ -1,99 +1,171 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import io.kvorum.raft.internal.rpc.Keepalive;
-import java.io.IOException;
-import java.util.Collection;
+import io.kvorum.raft.internal.tls.Dialling;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
-import org.apache.ratis.protocol.RaftPeerId;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.util.PeerProxyMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the connections of Raft that a {@link Keepalive} finds dead. Ratis keeps a connection
- * until the operating system ends it. All groups of a node share the connections, whichever replica
- * leads.
- *
- * <p>One thread at a time.
+ * The connections on which a node sends Raft's messages, and the addresses that they lead to. All
+ * groups of the node share them. A connection is made when it is first used, and replaced when a
+ * {@link Keepalive} finds it dead. Thread-safe; no method waits for the network.
  */
-public final class RaftConnections {
+final class RaftConnections {
+
+  /** Each use has a connection of its own to a peer. */
+  enum Use {
+    /** Entries, and votes. */
+    ENTRIES,
+    /** So that they overtake long entries. */
+    HEARTBEATS
+  }
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftConnections.class);
+  private static final int LONGEST_ANSWER_BYTES = 1 << 20;
 
-  private final GuardedServices services;
-  private final Collection<RatisGroup> groups;
-  private final Followers followers;
-  private final Map<Line, Keepalive> lines = new HashMap<>();
+  private final String self;
+  private final Dialling dialling;
 
-  /* One of the channels to a peer, and the channels that replace it. */
+  // guarded by this
+  private final Map<String, String> named = new HashMap<>(); // addresses, as the log has them
+  private final Map<String, String> reached = new HashMap<>(); // to which connections lead
+  private final Map<Line, ManagedChannel> channels = new HashMap<>();
+  private boolean closed;
+
+  private final Map<Line, Keepalive> keepalives = new HashMap<>(); // of the thread that polls
+
+  /* A connection to a peer, and those that replace it. Copies are numbered behind the uses. */
   private record Line(String peer, int number) {}
 
+  RaftConnections(String self, Dialling dialling) {
+    this.self = self;
+    this.dialling = dialling;
+    dialling.onChange(() -> end(line -> true, ManagedChannel::shutdown));
+  }
+
   /**
-   * @param groups a view of the groups of the node
+   * The settings or the log name a replica. The first address stays, which comes from this start's
+   * settings, until the log names another one than it did before.
+   *
+   * @param isCurrent false while the log may show a past state
    */
-  public RaftConnections(
-      GuardedServices services, Collection<RatisGroup> groups, Followers followers) {
-    this.services = services;
-    this.groups = groups;
-    this.followers = followers;
+  void named(String replica, String address, boolean isCurrent) {
+    String before;
+    synchronized (this) {
+      reached.putIfAbsent(replica, address);
+      before = named.put(replica, address);
+    }
+    if (isCurrent && before != null && !before.equals(address)) {
+      follow(replica, address);
+    }
   }
 
-  /** To be called every {@link Keepalive#PERIOD_NANOS}. */
-  public void poll() {
-    Set<String> peers = new HashSet<>(followers.byReplica().keySet()); // newcomers, too
-    groups.stream().filter(RatisGroup::isAlive).forEach(group -> peers.addAll(group.others()));
-    lines.keySet().removeIf(line -> !peers.contains(line.peer()));
-    peers.forEach(this::pollPeer);
-  }
-
-  private void pollPeer(String peer) {
-    RaftPeerId id = RaftPeerId.valueOf(peer);
-    List<ManagedChannel> shared = channels(services.unguarded(), id);
-    for (int i = 0; i < shared.size(); i++) {
-      if (isDead(new Line(peer, i), shared.get(i))) {
-        shared.forEach(ManagedChannel::shutdownNow); // Ratis would wait 3 s for each
-        services.redial(id);
-        break;
+  /** Connects to a replica at this address from now on, regardless of the settings and the log. */
+  void follow(String replica, String address) {
+    synchronized (this) {
+      if (address.equals(reached.put(replica, address))) {
+        return;
       }
     }
-    List<ManagedChannel> copies = services.dialled(id);
-    for (int i = 0; i < copies.size(); i++) {
-      if (isDead(new Line(peer, shared.size() + i), copies.get(i))) {
-        copies.get(i).shutdownNow(); // the checkpoint is sent again
-      }
-    }
+    redial(replica);
   }
 
-  private boolean isDead(Line line, ManagedChannel channel) {
-    RaftPeerId peer = RaftPeerId.valueOf(line.peer());
-    boolean isDead =
-        lines
-            .computeIfAbsent(line, first -> new Keepalive(() -> services.dialForPing(peer)))
-            .findsDead(channel);
-    if (isDead) {
-      LOG.info("{}: a dead connection to {} is replaced", services.unguarded().getId(), peer);
-    }
-    return isDead;
+  /**
+   * Where a replica is reached: the settings may name a newer address than the log does. Null if
+   * neither has named it.
+   */
+  synchronized @Nullable String address(String replica) {
+    return reached.get(replica);
   }
 
-  /** Ends the connections to a peer, and all streams on them. */
-  static void cut(GrpcServicesImpl services, RaftPeerId peer) {
-    channels(services, peer).forEach(ManagedChannel::shutdownNow);
+  /** The shared connection to a replica. Its user moves to the next one once it is shut down. */
+  synchronized ManagedChannel to(String replica, Use use) {
+    return channels.computeIfAbsent(
+        new Line(replica, use.ordinal()), line -> dial(replica, LONGEST_ANSWER_BYTES));
   }
 
-  private static List<ManagedChannel> channels(GrpcServicesImpl services, RaftPeerId peer) {
-    PeerProxyMap<?> clients = services.getProxies();
-    try {
-      return RatisInternals.channels(clients.getProxy(peer));
-    } catch (IOException e) {
-      return List.of(); // they are being closed or replaced
+  /** A connection for one copy of a checkpoint; the caller shuts it down. */
+  synchronized ManagedChannel forCopy(String replica) {
+    channels.values().removeIf(ManagedChannel::isShutdown);
+    int number = Use.values().length;
+    while (channels.containsKey(new Line(replica, number))) {
+      number++;
     }
+    ManagedChannel channel = dial(replica, LONGEST_ANSWER_BYTES);
+    channels.put(new Line(replica, number), channel);
+    return channel;
+  }
+
+  private synchronized ManagedChannel dial(String replica, int longestAnswer) {
+    String address = Objects.requireNonNull(reached.get(replica), replica);
+    ManagedChannel channel = GrpcNetwork.channel(address, longestAnswer, dialling.to(address));
+    return closed ? channel.shutdownNow() : channel;
+  }
+
+  /** Replaces the connections to a replica. A vote or a copy that is under way goes on. */
+  void redial(String replica) {
+    end(line -> line.peer().equals(replica) && isShared(line), ManagedChannel::shutdown);
+  }
+
+  private static boolean isShared(Line line) {
+    return line.number() < Use.values().length;
+  }
+
+  /* Not under the lock: the listeners of the streams run. */
+  private void end(Predicate<Line> chosen, Consumer<ManagedChannel> shutdown) {
+    List<ManagedChannel> ended;
+    synchronized (this) {
+      ended = channels.keySet().stream().filter(chosen).map(channels::get).toList();
+      channels.keySet().removeIf(chosen);
+    }
+    ended.forEach(shutdown);
+  }
+
+  /**
+   * To be called every {@link Keepalive#PERIOD_NANOS}, by one thread at a time.
+   *
+   * @param peers with which this node has a group; connections to others end
+   */
+  void poll(Set<String> peers) {
+    end(line -> !peers.contains(line.peer()) && isShared(line), ManagedChannel::shutdown);
+    keepalives.keySet().removeIf(line -> !peers.contains(line.peer()));
+    Map<Line, ManagedChannel> open;
+    synchronized (this) {
+      channels.values().removeIf(ManagedChannel::isShutdown);
+      open = Map.copyOf(channels);
+    }
+    open.forEach(
+        (line, channel) -> {
+          if (keepalives
+              .computeIfAbsent(line, first -> new Keepalive(() -> dial(line.peer(), 0)))
+              .findsDead(channel)) {
+            LOG.info("{}: a dead connection to {} is replaced", self, line.peer());
+            // What has cut one of the shared connections has most likely cut the other.
+            end(
+                other ->
+                    other.equals(line)
+                        || (other.peer().equals(line.peer()) && isShared(other) && isShared(line)),
+                ManagedChannel::shutdownNow);
+          }
+        });
+  }
+
+  /** Ends all connections, and the streams on them. */
+  void close() {
+    synchronized (this) {
+      closed = true;
+    }
+    end(line -> true, ManagedChannel::shutdownNow);
   }
 }

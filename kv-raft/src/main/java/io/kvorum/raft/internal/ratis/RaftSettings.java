@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.node.NodeMemory;
 import io.kvorum.raft.internal.node.NodeSettings;
-import io.kvorum.raft.internal.runtime.Pacing;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,9 +24,7 @@ final class RaftSettings {
   private static final int MIB = 1024 * 1024;
 
   private static final int SNAPSHOT_CHUNK_BYTES = 4 * MIB;
-  /* Pairs of a pause and its number of repetitions. Each pause is drawn anew between 0.5 and 1.5
-   * times its value. */
-  private static final String PAUSES_AFTER_ERRORS = "1ms, 10, 250ms, 2000000000";
+
   static final TimeDuration NEVER = TimeDuration.valueOf(3650, TimeUnit.DAYS);
 
   private RaftSettings() {}
@@ -59,17 +56,13 @@ final class RaftSettings {
         raft, time(node.electionMin().dividedBy(4)));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
         raft, time(node.electionMax().dividedBy(4)));
-    // A replica that is away is contacted again within a second, however long it was away; for a
-    // host that answers nothing at all, the connection attempt takes its own time.
-    RaftServerConfigKeys.Log.Appender.setRetryPolicy(raft, PAUSES_AFTER_ERRORS);
+
     // A leader that has lost its majority steps down. For this time it does not stand again,
     // though often it alone can win: its log is the longest.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(raft, time(node.electionMax()));
     // A long pause must not close the server.
     RaftServerConfigKeys.setCloseThreshold(raft, NEVER);
-    // A follower that asks is told the commit index, without a round of heartbeats to all: reads
-    // are confirmed by rounds of their own.
-    RaftServerConfigKeys.Read.setLeaderHeartbeatCheckEnabled(raft, false);
+
     // A new member that is taken in may fsync its copy of the data for a while.
     RaftServerConfigKeys.setStagingTimeout(
         raft, TimeDuration.valueOf(STAGING_MILLIS, TimeUnit.MILLISECONDS));
@@ -88,10 +81,9 @@ final class RaftSettings {
     // The state machine stores nothing beside the log. Asked after an fsync instead of before, it
     // knows how long that took.
     RaftServerConfigKeys.Log.StateMachineData.setSync(raft, false);
-    // A lone writer waits for neither a timer nor an extra entry.
+    // A lone writer waits for no extra entry.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(raft, false);
-    RaftServerConfigKeys.Log.Appender.setWaitTimeMin(
-        raft, TimeDuration.valueOf(0, TimeUnit.MILLISECONDS));
+
     // AppendsInTurn does the work that this setting leaves undone.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(raft, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(
@@ -119,10 +111,7 @@ final class RaftSettings {
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
         raft, SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
     GrpcConfigKeys.setMessageSizeMax(raft, SizeInBytes.valueOf(node.messageBytes()));
-    // Heartbeats overtake an append that waits its turn.
-    GrpcConfigKeys.Server.setHeartbeatChannel(raft, true);
-    // AppendWindow allows fewer.
-    GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(raft, Pacing.MOST);
+
     // An append that finds the queue of the log's writer full waits with the log locked, and until
     // it is taken nothing is applied. So all appends fit: in bytes, and in any number.
     long appends = Math.max(node.maxBytes(), (long) AppendWindow.OF_ANY_SIZE * entry) + 64L * MIB;

@@ -138,6 +138,11 @@ final class RatisElection {
     return (AtomicInteger) read(appends, timer);
   }
 
+  /** Whether the leader is handing over. Any thread. */
+  boolean isTransferring() {
+    return transfer.get() != null;
+  }
+
   /**
    * Forgets a transfer of leadership that has failed at once. Ratis keeps such a transfer, and
    * refuses all writes until the leader changes. Any thread.

@@ -28,16 +28,11 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.ReadIndexReplyProto;
-import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -52,6 +47,7 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
@@ -59,13 +55,9 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** One group in the Ratis server of a node. */
 public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
-
-  private static final Logger LOG = LoggerFactory.getLogger(RatisGroup.class);
 
   private final RaftServer server;
   private final RaftServer.Division division;
@@ -85,6 +77,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
 
   private volatile @Nullable KnownVoters knownVoters;
   private volatile @Nullable RaftVoter voter;
+  private volatile @Nullable Shortcuts shortcuts;
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
   private record KnownVoters(RaftConfiguration configuration, Voters voters) {}
@@ -115,6 +108,13 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   /** To be called once, as soon as the server has started; see {@link RatisVoter}. */
   public void started(Consumer<Throwable> failed) throws IOException {
     voter = new RatisVoter(this, failed);
+    shortcuts = new Shortcuts(this, followers);
+  }
+
+  /** See {@link Shortcuts#commit}. */
+  boolean commitWhatIsHeld() {
+    Shortcuts installed = shortcuts;
+    return installed != null && installed.commit();
   }
 
   @Override
@@ -219,6 +219,19 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   @Override
   public void commit(long index) {
     boolean unused = division.getRaftLog().updateCommitIndex(index, term(), false);
+    Optional.ofNullable(shortcuts).ifPresent(Shortcuts::wakeUpdater);
+  }
+
+  @Override
+  public boolean follows(long term) {
+    RaftVoter started = voter;
+    DivisionInfo info = division.getInfo();
+    return started != null
+        && started.durableTerm() == term
+        && info.getCurrentTerm() == term
+        && info.isFollower()
+        && info.isAlive()
+        && info.getLeaderId() != null;
   }
 
   @Override
@@ -257,15 +270,16 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   private SortedMap<String, String> addresses(Collection<RaftPeer> peers) {
     SortedMap<String, String> addresses = new TreeMap<>();
     for (RaftPeer peer : peers) {
-      addresses.put(
-          peer.getId().toString(),
-          own != null && peer.equals(own) ? own.getAddress() : services().address(peer));
+      String id = peer.getId().toString();
+      String reached =
+          own != null && peer.equals(own) ? own.getAddress() : connections().address(id);
+      addresses.put(id, Objects.requireNonNullElse(reached, peer.getAddress()));
     }
     return addresses;
   }
 
-  private GuardedServices services() {
-    return (GuardedServices) server.getServerRpc();
+  private RaftConnections connections() {
+    return ((GuardedServices) server.getServerRpc()).connections();
   }
 
   @Override
@@ -367,21 +381,11 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
         .collect(Collectors.toSet());
   }
 
-  /* A peer's commit index, as far as this replica has heard; 0 if it has not. */
-  private long commitOf(String peer) {
-    for (CommitInfoProto info : division.getCommitInfos()) {
-      if (info.getServer().getId().toStringUtf8().equals(peer)) {
-        return info.getCommitIndex();
-      }
-    }
-    return 0;
-  }
-
   /* While a host is away the backoff of gRPC grows up to two minutes, and no request for a vote
    * reaches the host until it ends. */
   @Override
   public void redial(String peer) {
-    services().redial(RaftPeerId.valueOf(peer));
+    connections().redial(peer);
   }
 
   /** Hands this replica a heartbeat of its leader that did not come by Ratis's own service. */
@@ -450,43 +454,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
 
   @Override
   public void tellCommitIndex(String follower) {
-    if (commitOf(follower) >= commitIndex()) {
-      return;
-    }
-    // Ratis does this for a follower that asks for its read index. The index it answers is not
-    // confirmed as ours is, so only the side effect is of use. The group's server does it on this
-    // thread; the whole server would hand it to another thread, and wait.
-    RaftClientRequest read =
-        RaftClientRequest.newBuilder()
-            .setClientId(client)
-            .setServerId(self)
-            .setGroupId(group)
-            .setCallId(CallId.getAndIncrement())
-            .setType(RaftClientRequest.readRequestType())
-            .build();
-    ReadIndexRequestProto request =
-        ReadIndexRequestProto.newBuilder()
-            .setServerRequest(
-                RaftRpcRequestProto.newBuilder()
-                    .setRequestorId(RaftPeerId.valueOf(follower).toByteString())
-                    .setReplyId(self.toByteString())
-                    .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
-            .setClientRequest(ClientProtoUtils.toRaftClientRequestProto(read))
-            .build();
-    try {
-      CompletableFuture<ReadIndexReplyProto> unused =
-          questions
-              .readIndexAsync(request)
-              .whenComplete(
-                  (reply, e) -> {
-                    if (e != null) {
-                      LOG.debug("{}: telling {} the commit index", self, follower, e);
-                    }
-                  });
-    } catch (IOException e) {
-      // The server is closing; the follower waits for the next leader.
-      LOG.debug("{}: telling {} the commit index: {}", self, follower, e.toString());
-    }
+    followers.find(group(), follower).ifPresent(Followers.Follower::triggerHeartbeat);
   }
 
   private static Set<String> ids(Collection<RaftPeer> peers) {

@@ -13,15 +13,20 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.DataQueue;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
@@ -29,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Six things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built
- * otherwise a replica works without them, and the log says so once. {@link RatisElection} has the
- * reflective calls that a replica cannot do without.
+ * Things that Ratis 3.3.0 offers no call for, by reflection. With a Ratis that is built otherwise a
+ * replica works without them, and the log says so once. {@link RatisElection} has the reflective
+ * calls that a replica cannot do without.
  */
 final class RatisInternals {
 
@@ -45,16 +50,50 @@ final class RatisInternals {
 
   private RatisInternals() {}
 
-  /** The channels of Ratis's client of a peer: one for entries and votes, one for heartbeats. */
-  static List<ManagedChannel> channels(Object client) {
+  /** Has the updater of a server wait on this signal from now on; false if it does not. */
+  static boolean replaceSignalOfUpdater(RaftServer.Division server, AwaitForSignal signal) {
     try {
-      return List.of(
-          (ManagedChannel) valueOf(client, "channel"),
-          (ManagedChannel) valueOf(client, "hbChannel"));
+      Object updater = valueOf(valueOf(server, "state"), "stateMachineUpdater");
+      RatisInternals.<AwaitForSignal>replace(
+          ((Supplier<?>) updater).get(), "awaitForSignal", old -> signal);
+      return true;
     } catch (ReflectiveOperationException | RuntimeException e) {
-      missed("its dead connections are not replaced", e);
-      return List.of();
+      missed("an entry may be applied 100 ms late, and its commit changes threads", e);
+      return false;
     }
+  }
+
+  /** Wraps the pool in which a server ends its appends. */
+  static void wrapServerPool(RaftServer.Division server, UnaryOperator<ExecutorService> wrapper) {
+    try {
+      replace(server, "serverExecutor", wrapper);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed("each answer of a follower changes threads", e);
+    }
+  }
+
+  /** Has an fsync of a log wake the leader's thread for commits only if the filter says so. */
+  static void filterCommitEvents(RaftLog log, BooleanSupplier filter) {
+    try {
+      RatisInternals.<Runnable>replace(
+          valueOf(log, "fileLogWorker"),
+          "submitUpdateCommitEvent",
+          event ->
+              () -> {
+                if (filter.getAsBoolean()) {
+                  event.run();
+                }
+              });
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed("each fsync of a leader wakes a thread", e);
+    }
+  }
+
+  @SuppressWarnings("unchecked") // a field of another type refuses the new value
+  private static <T> void replace(Object owner, String name, UnaryOperator<T> change)
+      throws ReflectiveOperationException {
+    Field field = field(owner.getClass(), name);
+    field.set(owner, change.apply((T) field.get(owner)));
   }
 
   /** Wakes the thread that writes a log, with the task to purge no files. */

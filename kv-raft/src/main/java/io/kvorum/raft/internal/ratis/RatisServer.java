@@ -16,14 +16,18 @@ import io.kvorum.raft.internal.tls.Dialling;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -42,11 +46,12 @@ final class RatisServer implements Environment.Raft {
   private static final Duration MAX_APPEND_WAIT = Duration.ofSeconds(30);
 
   private final NodeContext node;
-  private final Dialling dialling;
+  private final RaftConnections connections;
+  private final ExecutorService threads;
   private final Environment.Inbox inbox;
   private final PortGuard guard;
   private final Heartbeats heartbeats;
-  private final Followers followers = new Followers();
+  private final Followers followers = new Followers(this::commit);
   private final AppendsInTurn appends = new AppendsInTurn(MAX_APPEND_WAIT.toMillis());
   private final Map<UUID, HostedGroup> hosted = new ConcurrentHashMap<>();
   private final Map<UUID, RatisGroup> groups = new ConcurrentHashMap<>();
@@ -60,7 +65,8 @@ final class RatisServer implements Environment.Raft {
 
   RatisServer(NodeContext node, Dialling dialling, Environment.Inbox inbox) {
     this.node = node;
-    this.dialling = dialling;
+    this.connections = new RaftConnections(node.id(), dialling);
+    this.threads = node.scheduler().onDemand("kvorum-" + node.id() + "-raft");
     this.inbox = inbox;
     this.guard = new PortGuard(RpcServer.SERVICE, inbox.gates());
     this.heartbeats =
@@ -112,8 +118,7 @@ final class RatisServer implements Environment.Raft {
     int unused =
         ListenAddress.probe(node.settings().bound()); // Ratis says only that it could not start
     Parameters parameters = new Parameters();
-    Appenders.guard(parameters, inbox.gates(), dialling);
-    Appenders.tell(parameters, followers);
+    new Appenders.Shared(inbox.gates(), connections, followers, threads).putInto(parameters);
     RpcServer endpoint = new RpcServer(inbox.callers()::accept);
     // The last interceptor is asked first.
     GrpcConfigKeys.Server.setServicesCustomizer(
@@ -126,7 +131,9 @@ final class RatisServer implements Environment.Raft {
                         appends
                             .customize(builder, types)
                             .intercept(guard)
-                            .intercept(new CallTap(inbox.calls()))),
+                            .intercept(new CallTap(inbox.calls()))
+                            .intercept(new QuickAppends(this::takeAtOnce, threads)),
+                        QuickAppends.METHOD),
                     node.settings().messageBytes()));
     ServerProperties properties =
         new ServerProperties(
@@ -141,6 +148,15 @@ final class RatisServer implements Environment.Raft {
             .setStateMachineRegistry(id -> hosted.getOrDefault(id.getUuid(), first).stateMachine())
             .build(),
         properties);
+  }
+
+  private boolean takeAtOnce(AppendEntriesRequestProto append, Runnable handling) {
+    return !inbox.calls().isListening() && appends.atOnce(append, handling);
+  }
+
+  private boolean commit(UUID group) {
+    RatisGroup found = groups.get(group);
+    return found != null && found.commitWhatIsHeld();
   }
 
   private synchronized void begin(RaftGroup group, RaftProperties settings) throws IOException {
@@ -164,17 +180,20 @@ final class RatisServer implements Environment.Raft {
     return Objects.requireNonNull(built).server();
   }
 
-  private GuardedServices services() {
-    return (GuardedServices) server().getServerRpc();
-  }
-
   @Override
   public void start(Peers nodes) {
     heartbeats.start(node.id(), nodes);
-    node.scheduler()
-        .every(
-            Keepalive.PERIOD_NANOS,
-            new RaftConnections(services(), groups.values(), followers)::poll);
+    node.scheduler().every(Keepalive.PERIOD_NANOS, () -> connections.poll(peers()));
+  }
+
+  private Set<String> peers() {
+    Set<String> peers = new HashSet<>(followers.byReplica().keySet()); // newcomers, too
+    for (RatisGroup group : groups.values()) {
+      if (group.isAlive()) {
+        peers.addAll(group.voters().current());
+      }
+    }
+    return peers;
   }
 
   @Override
@@ -184,7 +203,7 @@ final class RatisServer implements Environment.Raft {
 
   @Override
   public void follow(String replica, String address) {
-    services().follow(replica, address);
+    connections.follow(replica, address);
   }
 
   @Override
@@ -209,8 +228,12 @@ final class RatisServer implements Environment.Raft {
     heartbeats.close();
     caches.clear();
     groups.values().forEach(group -> LogClosing.hasten(group, node.scheduler()));
-    if (built != null) {
-      server().close();
+    try {
+      if (built != null) {
+        server().close();
+      }
+    } finally {
+      threads.shutdown();
     }
   }
 }

@@ -10,8 +10,6 @@ import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver;
@@ -39,9 +37,6 @@ public final class HostNames extends NameResolverProvider {
     NameResolverRegistry.getDefaultRegistry().register(new HostNames());
   }
 
-  /* The newest addresses of replicas that have moved, by the names that targets give them. */
-  private static final Map<String, String> MOVED = new ConcurrentHashMap<>();
-
   private HostNames() {}
 
   /**
@@ -58,31 +53,10 @@ public final class HostNames extends NameResolverProvider {
 
   /** The target of a channel to this address, {@code host:port}. */
   public static String target(String address) {
-    return target(address, null);
-  }
-
-  /**
-   * The target for a replica that may move.
-   *
-   * @param replica a name for the replica that no other code in this process uses
-   */
-  public static String target(String address, @Nullable String replica) {
     try {
-      return new URI(SCHEME, "", "/" + address, replica).toString();
+      return new URI(SCHEME, "", "/" + address, null).toString();
     } catch (URISyntaxException e) {
       throw new IllegalArgumentException("no address: " + address, e);
-    }
-  }
-
-  /**
-   * Lets the targets of a replica lead to another address, or to their own address again if it is
-   * null.
-   */
-  public static void move(String replica, @Nullable String address) {
-    if (address == null) {
-      MOVED.remove(replica);
-    } else {
-      MOVED.put(replica, address);
     }
   }
 
@@ -103,9 +77,7 @@ public final class HostNames extends NameResolverProvider {
 
   @Override
   public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-    String address = target.getPath().substring(1);
-    String replica = target.getFragment();
-    return new Resolver(replica == null ? address : MOVED.getOrDefault(replica, address), args);
+    return new Resolver(target.getPath().substring(1), args);
   }
 
   /* Called in the channel's synchronization context, but for lookUp. */

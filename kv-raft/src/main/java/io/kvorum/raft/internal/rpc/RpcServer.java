@@ -12,6 +12,7 @@ import io.kvorum.raft.internal.protocol.Wire;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -92,12 +93,16 @@ public final class RpcServer {
     }
   }
 
-  /** Adds the service to a server; returns the builder. */
-  public NettyServerBuilder addTo(NettyServerBuilder builder) {
+  /**
+   * Adds the service to a server; returns the builder.
+   *
+   * @param quick full names of other services' methods that the network's own thread calls
+   */
+  public NettyServerBuilder addTo(NettyServerBuilder builder, String... quick) {
     return builder
         .keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(SILENCE_SECONDS, TimeUnit.SECONDS)
-        .callExecutor(new QuickOnes())
+        .callExecutor(new QuickOnes(Set.of(quick)))
         .addService(
             ServerServiceDefinition.builder(PeerProtocol.SERVICE)
                 .addMethod(PeerProtocol.QUICK, this::open)
@@ -107,12 +112,11 @@ public final class RpcServer {
   }
 
   /* Called by the network's own thread, without a switch to a thread that may wait. */
-  private static final class QuickOnes implements ServerCallExecutorSupplier {
+  private record QuickOnes(Set<String> others) implements ServerCallExecutorSupplier {
     @Override
     public <Q, A> @Nullable Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
-      return call.getMethodDescriptor()
-              .getFullMethodName()
-              .equals(PeerProtocol.QUICK.getFullMethodName())
+      String method = call.getMethodDescriptor().getFullMethodName();
+      return method.equals(PeerProtocol.QUICK.getFullMethodName()) || others.contains(method)
           ? Runnable::run
           : null; // the server's own
     }

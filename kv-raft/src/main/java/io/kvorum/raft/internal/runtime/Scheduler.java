@@ -167,6 +167,14 @@ public final class Scheduler implements Ticker, AutoCloseable {
     return Threads.pool(threads, task -> thread(name, task));
   }
 
+  /**
+   * A thread for each task that runs, so that tasks which block hold up no other. Idle threads end.
+   * After a shutdown a task runs in the caller's thread.
+   */
+  public ExecutorService onDemand(String name) {
+    return Threads.onDemand(task -> thread(name, task));
+  }
+
   /** A thread for a loop that may block; not started yet. */
   public Worker worker(String name, Runnable loop) {
     return new Worker(thread(name, loop));

@@ -56,7 +56,7 @@ public final class Dialling {
     return ClientInterceptors.intercept(connection, taps);
   }
 
-  /** To be run when {@link #toAll} has changed. */
+  /** To be run when {@link #to} has changed for an address. */
   public void onChange(Runnable action) {
     if (fallsBack) { // else it never changes, and PLAIN would keep the last node for good
       changed = action;
@@ -66,14 +66,6 @@ public final class Dialling {
   /** For a connection to this address; null for plain text. */
   public @Nullable SslContext to(String address) {
     return tls == null || plain.contains(address) ? null : tls.client();
-  }
-
-  /**
-   * For connections that are all alike: with TLS only when no peer is known to lack TLS. Null for
-   * plain text.
-   */
-  public @Nullable SslContext toAll() {
-    return tls == null || !plain.isEmpty() ? null : tls.client();
   }
 
   /** Begins a channel in one of these ways. */
@@ -95,10 +87,10 @@ public final class Dialling {
     if (!fallsBack) {
       return;
     }
-    SslContext before = toAll();
+
     boolean known =
         withTls ? answeredInPlainText(cause) && plain.add(address) : plain.remove(address);
-    if (known && before != toAll()) {
+    if (known) {
       changed.run();
     }
   }

@@ -16,7 +16,7 @@ class AppendWindowTest {
 
   private void learn(long tripNanos) {
     for (int i = 0; i < 10; i++) {
-      window.sent(++index, 100, now);
+      window.sent(++index, index, 100, now);
       now += tripNanos;
       window.matched(index, now);
     }
@@ -24,8 +24,8 @@ class AppendWindowTest {
 
   private int fill(long bytes) {
     int sent = 0;
-    for (; !window.isFull() && sent < Pacing.MOST; sent++) {
-      window.sent(++index, bytes, now);
+    for (; !window.isFull() && sent <= Pacing.MOST; sent++) {
+      window.sent(++index, index, bytes, now);
     }
     return sent;
   }

@@ -3,7 +3,6 @@ package io.kvorum.raft.internal.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.raft.internal.ratis.CommitNotice.Step;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
@@ -17,7 +16,6 @@ final class CommitNoticeTest {
   private long index;
   private int heartbeats;
   private int waitsInVain;
-  private int wakes;
 
   /**
    * @param followed whether the next entry comes without the follower having heard of this one
@@ -27,33 +25,27 @@ final class CommitNoticeTest {
     waitsInVain = 0;
     for (int i = 0; i < entries; i++) {
       notice.sent(index - 1, true, now);
-      assertThat(notice.sleepMillis(now)).isEqualTo(CommitNotice.LINGER_MILLIS);
-      assertThat(notice.sleepMillis(now))
-          .as("after a needless signal")
-          .isEqualTo(CommitNotice.LINGER_MILLIS);
-      Step step = notice.idle(index, now);
-      wakes += step == Step.WAKE ? 1 : 0;
-      if (step != Step.SEND && !followed.test(i)) {
+      long wait = notice.waitNanos(index, now);
+      if (wait > 0 && !followed.test(i)) {
+        assertThat(wait).isEqualTo(LINGER);
         now += LINGER;
-        assertThat(notice.sleepMillis(now)).isZero();
+        wait = notice.waitNanos(index, now);
+        assertThat(wait).isZero();
         waitsInVain++;
-        step = Step.SEND;
       }
-      if (step == Step.SEND) {
+      if (wait == 0) {
         heartbeats++;
         notice.sent(index, false, now);
-        assertThat(notice.idle(index, now)).isEqualTo(Step.NOTHING);
-        assertThat(notice.sleepMillis(now)).isEqualTo(Long.MAX_VALUE);
+        assertThat(notice.waitNanos(index, now)).isEqualTo(CommitNotice.NEVER);
       }
       index++;
     }
   }
 
   @Test
-  void aStreamCostsNeitherHeartbeatsNorWakes() {
+  void aStreamCostsNoHeartbeats() {
     commit(1_000, i -> true);
     assertThat(heartbeats).isZero();
-    assertThat(wakes).isZero();
   }
 
   @Test
@@ -77,16 +69,14 @@ final class CommitNoticeTest {
   }
 
   @Test
-  void aSlowCommitWakesTheAppenderAndIsToldUntilAHeartbeatCarriesIt() {
+  void theNoticeOfASlowCommitWaitsLonger() {
     notice.sent(6, true, now);
-    assertThat(notice.sleepMillis(0)).isEqualTo(CommitNotice.LINGER_MILLIS);
-    assertThat(notice.sleepMillis(LINGER)).isEqualTo(Long.MAX_VALUE);
-    assertThat(notice.idle(7, 2 * LINGER)).isEqualTo(Step.WAKE);
-    assertThat(notice.sleepMillis(2 * LINGER)).isEqualTo(4 * CommitNotice.LINGER_MILLIS);
-    assertThat(notice.sleepMillis(6 * LINGER)).isZero();
-    notice.sent(6, false, now);
-    assertThat(notice.idle(7, 6 * LINGER)).isEqualTo(Step.SEND);
-    notice.sent(7, false, now);
-    assertThat(notice.idle(7, 6 * LINGER)).isEqualTo(Step.NOTHING);
+
+    assertThat(notice.waitNanos(7, 2 * LINGER)).isEqualTo(4 * LINGER);
+    notice.sent(6, false, 3 * LINGER);
+    assertThat(notice.waitNanos(7, 5 * LINGER)).isEqualTo(LINGER);
+    assertThat(notice.waitNanos(7, 6 * LINGER)).isZero();
+    notice.sent(7, false, 6 * LINGER);
+    assertThat(notice.waitNanos(7, 6 * LINGER)).isEqualTo(CommitNotice.NEVER);
   }
 }

@@ -11,14 +11,13 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -42,7 +41,8 @@ class HeartbeatsTest {
     final AppendEntriesRequestProto beat;
     final boolean isQuiet;
     final BlockingQueue<Long> commits = new LinkedBlockingQueue<>();
-    final CountDownLatch asked = new CountDownLatch(1);
+
+    final AtomicInteger ticks = new AtomicInteger();
     volatile boolean isClosed;
 
     Follower(int term) {
@@ -70,7 +70,7 @@ class HeartbeatsTest {
 
     @Override
     public @Nullable AppendEntriesRequestProto heartbeat() {
-      asked.countDown();
+
       if (isClosed) {
         throw new IllegalStateException("the log is closed");
       }
@@ -78,7 +78,18 @@ class HeartbeatsTest {
     }
 
     @Override
-    public void answered(AppendEntriesReplyProto reply, Timestamp at) {
+    public void notifyLogAppender() {}
+
+    @Override
+    public void triggerHeartbeat() {}
+
+    @Override
+    public void tick() {
+      ticks.incrementAndGet();
+    }
+
+    @Override
+    public void answered(AppendEntriesReplyProto reply) {
       commits.add(reply.getFollowerCommit());
     }
   }
@@ -133,6 +144,7 @@ class HeartbeatsTest {
     }
     assertThat(busy.commits).isEmpty();
     assertThat(alone.commits).isEmpty();
+    assertThat(List.of(busy, alone)).allMatch(follower -> follower.ticks.get() > 0);
   }
 
   /** An old release refuses the message; a broken one might answer for fewer groups. */
@@ -150,25 +162,21 @@ class HeartbeatsTest {
       assertThat(sent.poll(10, TimeUnit.SECONDS)).isNotNull();
     }
     assertThat(quiet).allSatisfy(follower -> assertThat(follower.commits).isEmpty());
+    assertThat(quiet).as("each sends its own").allMatch(follower -> follower.ticks.get() > 0);
   }
 
   @Test
-  void aGroupThatClosesWhileItIsAskedEndsNothing() throws Exception {
+  void aGroupThatClosesWhileItIsAskedHoldsUpNoOther() throws Exception {
     Follower quiet = follower("n2", 1);
     Follower closing = follower("n2", 2);
     closing.isClosed = true;
-    CountDownLatch asked = closing.asked;
     heartbeats.start(
         "n1",
-        (node, request) -> {
-          sent.add(new Sent(node, request));
-          return CompletableFuture.completedFuture(
-              new PeerAnswer.Heartbeats(List.of(reply(1), reply(2))));
-        });
-    assertThat(asked.await(10, TimeUnit.SECONDS)).isTrue();
-    assertThat(sent).isEmpty();
-    closing.isClosed = false;
+        (node, request) ->
+            CompletableFuture.completedFuture(new PeerAnswer.Heartbeats(List.of(reply(1)))));
+
     assertThat(quiet.commits.poll(10, TimeUnit.SECONDS)).isNotNull();
+    assertThat(closing.commits).isEmpty();
   }
 
   @Test
