@@ -420,7 +420,7 @@ class ServiceTest {
 
   @Test
   void ratisGetsTheRecommendedLevelsUnlessTheServiceHasSetOthers() {
-    assertThat(levels("INFO", null, null)).isEqualTo("WARN ERROR");
+    assertThat(levels("INFO", null, null)).isEqualTo("WARN WARN");
     assertThat(levels("INFO", "WARN", null)).isEqualTo("WARN WARN");
     assertThat(levels("INFO", "DEBUG", null)).isEqualTo("DEBUG DEBUG");
     assertThat(levels("INFO", null, "INFO")).isEqualTo("WARN INFO");
@@ -429,8 +429,7 @@ class ServiceTest {
 
   private static String levels(String root, @Nullable String ratis, @Nullable String appender) {
     LoggingSystem logging = LoggingSystem.get(ServiceTest.class.getClassLoader());
-    List<String> loggers =
-        List.of("ROOT", "org.apache.ratis", "org.apache.ratis.grpc.server.GrpcLogAppender");
+    List<String> loggers = List.of("ROOT", "org.apache.ratis", "org.apache.ratis.grpc");
     Consumer<List<@Nullable String>> set =
         levels -> {
           for (int i = 0; i < loggers.size(); i++) {

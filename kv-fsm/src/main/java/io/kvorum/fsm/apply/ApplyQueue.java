@@ -41,7 +41,7 @@ public final class ApplyQueue {
   }
 
   /**
-   * Adds an entry; waits while the queue is full, for as long as the apply thread makes progress.
+   * Adds an entry; waits while the queue is full, for as long as applying makes progress.
    *
    * @return false if the queue is closed; the entry was not added
    */

@@ -21,7 +21,7 @@ import org.apache.ratis.statemachine.StateMachine;
  * than the longest wait. A leader's own proposals do not count; they have a bound of their own.
  *
  * <p>Thread-safe. {@link #flush} is called by the log's writer, {@link #truncate} and {@link
- * #appended} by Ratis under the log's lock, {@link #applied} by the apply thread.
+ * #appended} by Ratis under the log's lock, {@link #applied} by the thread that applies.
  */
 public final class Backlog implements StateMachine.DataApi {
 

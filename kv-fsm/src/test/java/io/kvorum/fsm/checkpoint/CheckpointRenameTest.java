@@ -58,7 +58,7 @@ final class CheckpointRenameTest {
               DurableFiles.rename(from, to);
             });
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      ApplyLoop loop = started(store);
+      ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer = checkpointer(store, loop, storage);
       apply(checkpointer, 0);
 
@@ -76,7 +76,7 @@ final class CheckpointRenameTest {
       assertThat(loop.close(10_000)).isTrue();
 
       // A start finds no checkpoint there, and clears what was left.
-      ApplyLoop next = started(store);
+      ApplyLoop next = loopOf(store);
       CheckpointStorage again = new CheckpointStorage();
       Checkpointer restarted = checkpointer(store, next, again);
       assertThat(restarted.begin()).isEqualTo(TermIndex.INITIAL_VALUE);
@@ -101,7 +101,7 @@ final class CheckpointRenameTest {
               DurableFiles.rename(from, to);
             });
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      ApplyLoop loop = started(store);
+      ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer = checkpointer(store, loop, storage);
       apply(checkpointer, 0);
       checkpointer.takeDue();
@@ -134,7 +134,7 @@ final class CheckpointRenameTest {
               DurableFiles.rename(from, to);
             });
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      ApplyLoop loop = started(store);
+      ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer = checkpointer(store, loop, storage);
       apply(checkpointer, 0);
       checkpointer.takeDue();
@@ -160,7 +160,7 @@ final class CheckpointRenameTest {
               throw new IOException("the disk is gone");
             });
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      ApplyLoop loop = started(store);
+      ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer = checkpointer(store, loop, storage);
       apply(checkpointer, 0);
       checkpointer.takeDue();
@@ -180,7 +180,7 @@ final class CheckpointRenameTest {
   @EnumSource
   void aLogThatCannotBeCutStopsIt(StoreKind kind) throws Exception {
     try (CheckpointableStore store = kind.open(dir.resolve("store"))) {
-      ApplyLoop loop = started(store);
+      ApplyLoop loop = loopOf(store);
       Checkpointer checkpointer =
           checkpointer(
               store,
@@ -215,11 +215,8 @@ final class CheckpointRenameTest {
     return checkpointer;
   }
 
-  private ApplyLoop started(CheckpointableStore store) {
-    ApplyLoop loop =
-        new ApplyLoop(store, new Remembered(), ApplyLimits.defaults(), () -> -1, "apply");
-
-    return loop;
+  private ApplyLoop loopOf(CheckpointableStore store) {
+    return new ApplyLoop(store, new Remembered(), ApplyLimits.defaults(), () -> -1, "apply");
   }
 
   private static void apply(Checkpointer checkpointer, long index) {

@@ -17,9 +17,6 @@ public final class RatisLogLevels {
 
   private static final String RATIS = "org.apache.ratis";
 
-  /* It warns every second while a follower is away. FailureDetector reports that follower once. */
-  private static final String APPENDER = RATIS + ".grpc.server.GrpcLogAppender";
-
   /** The configuration of a logging library. SLF4J itself can neither read nor set a level. */
   public interface Backend {
 
@@ -51,7 +48,7 @@ public final class RatisLogLevels {
 
   /** Sets the levels in this library. */
   public static void recommend(Backend backend) {
-    quieten(backend, APPENDER, Level.WARN, Level.ERROR); // first: its parent has no level yet
+
     quieten(backend, RATIS, Level.INFO, Level.WARN);
   }
 

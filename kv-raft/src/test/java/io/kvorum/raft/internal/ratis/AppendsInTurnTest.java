@@ -17,6 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -440,6 +441,35 @@ final class AppendsInTurnTest {
     assertThatCode(() -> send(TERM, null, List.of()).get()).doesNotThrowAnyException();
     assertThat(first).isNotDone();
     assertThat(second).isNotDone();
+  }
+
+  @Test
+  void theNetworksThreadTakesOnlyWhatWaitsForNothing() throws Exception {
+    AppendsInTurn appends = appends(LONG_MILLIS, NO_PARTS);
+    start(appends);
+    RatisGroup group = new RatisGroup(server, GROUP, null, new Followers());
+    group.started(failure -> {});
+    appends.connect(GROUP, group);
+    Predicate<AppendEntriesRequestProto> isTaken = append -> appends.atOnce(append, () -> {});
+    AppendEntriesRequestProto next = request(TERM, at(TERM, 0), entries(TERM, 1, 1));
+    AppendEntriesRequestProto heartbeat = request(TERM, null, List.of());
+    assertThat(heartbeat).as("a term that must be written").matches(isTaken.negate());
+
+    group.voter().enterTerm(TERM);
+    append().get();
+    Awaitility.await().until(() -> isTaken.test(next) && isTaken.test(heartbeat));
+    assertThat(request(TERM, null, entries(TERM, 0, 1))).as("repeated").matches(isTaken.negate());
+
+    machine.hold();
+    var unused = send(TERM, at(TERM, 0), entries(TERM, 1, 40));
+    machine.fsyncing.get();
+    Awaitility.await().until(() -> isTaken.test(heartbeat));
+    assertThat(request(TERM, at(TERM, 40), entries(TERM, 41, 1)))
+        .as("a slow disk")
+        .matches(isTaken.negate());
+
+    assertWaits(send(TERM, at(TERM, 0), entries(TERM, 1, 1)));
+    Awaitility.await().until(() -> !isTaken.test(heartbeat)); // the turn is taken
   }
 
   private static AppendsInTurn appends(long maxWaitMillis, AppendsInTurn.Parts parts) {

@@ -11,13 +11,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The levels of Ratis in a Logback of the test's own. */
 class RatisLogLevelsTest {
 
-  private static final String APPENDER = "org.apache.ratis.grpc.server.GrpcLogAppender";
+  private static final String TRANSPORT = "org.apache.ratis.grpc.server";
 
   @ParameterizedTest
   @CsvSource({
-    "INFO, io.kvorum, DEBUG, WARN, ERROR",
-    "DEBUG, io.kvorum, DEBUG, WARN, ERROR",
-    "WARN, io.kvorum, DEBUG, WARN, ERROR",
+    "INFO, io.kvorum, DEBUG, WARN, WARN",
+    "DEBUG, io.kvorum, DEBUG, WARN, WARN",
+    "WARN, io.kvorum, DEBUG, WARN, WARN",
     "OFF, io.kvorum, DEBUG, OFF, OFF",
     "INFO, org.apache.ratis, INFO, INFO, INFO",
     "INFO, org.apache.ratis, WARN, WARN, WARN",
@@ -25,7 +25,7 @@ class RatisLogLevelsTest {
     "INFO, org.apache.ratis.grpc, DEBUG, WARN, DEBUG"
   })
   void onlyALevelOfTheRootIsOverridden(
-      String root, String logger, String level, String ofRatis, String ofAppender) {
+      String root, String logger, String level, String ofRatis, String ofTransport) {
     LoggerContext logback = new LoggerContext();
     logback.getLogger("ROOT").setLevel(Level.toLevel(root));
     logback.getLogger(logger).setLevel(Level.toLevel(level));
@@ -35,7 +35,7 @@ class RatisLogLevelsTest {
 
       assertThat(logback.getLogger("org.apache.ratis.server").getEffectiveLevel())
           .hasToString(ofRatis);
-      assertThat(logback.getLogger(APPENDER).getEffectiveLevel()).hasToString(ofAppender);
+      assertThat(logback.getLogger(TRANSPORT).getEffectiveLevel()).hasToString(ofTransport);
     }
   }
 }
