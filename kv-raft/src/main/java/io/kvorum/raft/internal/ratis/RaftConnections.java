@@ -23,12 +23,14 @@ import org.slf4j.LoggerFactory;
  */
 final class RaftConnections {
 
-  /** Each use has a connection of its own to a peer. */
+  /** Each use has connections of its own to a peer. */
   enum Use {
     /** Entries, and votes. */
     ENTRIES,
     /** So that they overtake long entries. */
-    HEARTBEATS
+    HEARTBEATS,
+    /** Of a checkpoint; not shared. */
+    COPY
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftConnections.class);
@@ -45,8 +47,12 @@ final class RaftConnections {
 
   private final Map<Line, Keepalive> keepalives = new HashMap<>(); // of the thread that polls
 
-  /* A connection to a peer, and those that replace it. Copies are numbered behind the uses. */
-  private record Line(String peer, int number) {}
+  /* A connection to a peer, and those that replace it. Only copies need numbers. */
+  private record Line(String peer, Use use, int number) {
+    boolean isShared() {
+      return use != Use.COPY;
+    }
+  }
 
   RaftConnections(String self, Dialling dialling) {
     this.self = self;
@@ -92,18 +98,18 @@ final class RaftConnections {
   /** The shared connection to a replica. Its user moves to the next one once it is shut down. */
   synchronized ManagedChannel to(String replica, Use use) {
     return channels.computeIfAbsent(
-        new Line(replica, use.ordinal()), line -> dial(replica, LONGEST_ANSWER_BYTES));
+        new Line(replica, use, 0), line -> dial(replica, LONGEST_ANSWER_BYTES));
   }
 
   /** A connection for one copy of a checkpoint; the caller shuts it down. */
   synchronized ManagedChannel forCopy(String replica) {
     channels.values().removeIf(ManagedChannel::isShutdown);
-    int number = Use.values().length;
-    while (channels.containsKey(new Line(replica, number))) {
+    int number = 0;
+    while (channels.containsKey(new Line(replica, Use.COPY, number))) {
       number++;
     }
     ManagedChannel channel = dial(replica, LONGEST_ANSWER_BYTES);
-    channels.put(new Line(replica, number), channel);
+    channels.put(new Line(replica, Use.COPY, number), channel);
     return channel;
   }
 
@@ -115,11 +121,7 @@ final class RaftConnections {
 
   /** Replaces the connections to a replica. A vote or a copy that is under way goes on. */
   void redial(String replica) {
-    end(line -> line.peer().equals(replica) && isShared(line), ManagedChannel::shutdown);
-  }
-
-  private static boolean isShared(Line line) {
-    return line.number() < Use.values().length;
+    end(line -> line.peer().equals(replica) && line.isShared(), ManagedChannel::shutdown);
   }
 
   /* Not under the lock: the listeners of the streams run. */
@@ -138,7 +140,7 @@ final class RaftConnections {
    * @param peers with which this node has a group; connections to others end
    */
   void poll(Set<String> peers) {
-    end(line -> !peers.contains(line.peer()) && isShared(line), ManagedChannel::shutdown);
+    end(line -> !peers.contains(line.peer()) && line.isShared(), ManagedChannel::shutdown);
     keepalives.keySet().removeIf(line -> !peers.contains(line.peer()));
     Map<Line, ManagedChannel> open;
     synchronized (this) {
@@ -155,7 +157,9 @@ final class RaftConnections {
             end(
                 other ->
                     other.equals(line)
-                        || (other.peer().equals(line.peer()) && isShared(other) && isShared(line)),
+                        || (other.peer().equals(line.peer())
+                            && other.isShared()
+                            && line.isShared()),
                 ManagedChannel::shutdownNow);
           }
         });

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.kvorum.raft.internal.rpc.GrpcNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -41,7 +42,8 @@ final class AppendStreamTest {
 
   private Server listen() {
     try {
-      return NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+      return NettyServerBuilder.forAddress(
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
           .addService(
               new RaftServerProtocolServiceGrpc.RaftServerProtocolServiceImplBase() {
                 @Override
