@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.replica;
 
-import io.kvorum.api.CheckpointableStore;
 import io.kvorum.api.CommitEvent;
 import io.kvorum.api.GroupMember;
 import io.kvorum.api.KeyRange;
+import io.kvorum.api.StoreReader;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.fsm.wire.Request;
 import io.kvorum.raft.internal.client.BarrierCalls;
@@ -35,12 +35,12 @@ public record LocalGroup(Replica replica) implements GroupClient {
   }
 
   @Override
-  public CheckpointableStore store() {
-    return replica.state().store();
+  public StoreReader store() {
+    return ServedStore.of(replica.state());
   }
 
   @Override
-  public CheckpointableStore store(Deadline deadline) {
+  public StoreReader store(Deadline deadline) {
     return store();
   }
 

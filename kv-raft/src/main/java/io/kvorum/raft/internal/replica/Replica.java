@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.replica;
 
 import io.kvorum.api.KvException;
+import io.kvorum.api.StoreReader;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.LogDigests;
 import io.kvorum.fsm.interpret.FeatureLevel;
@@ -216,9 +217,10 @@ public final class Replica {
             handle.port()::follow,
             state.clock());
     this.reads = new ReadIndexes(server, links, scheduler, handshake::knownTerm);
+    StoreReader served = ServedStore.of(state);
     this.readTimestamps =
         new ReadTimestamps(
-            reads, state.applied(), new ForkCheck(state.store()), scheduler, lifecycle::refusal);
+            reads, state.applied(), new ForkCheck(served), scheduler, lifecycle::refusal);
     this.watches =
         new Watches(context.id(), state.store(), state.applied(), scheduler, state.clock()::millis);
     this.leadership = new Leadership(server, links, reads, closed, context.scheduler());
@@ -238,7 +240,7 @@ public final class Replica {
     this.level =
         new GroupLevel(
             context.id(),
-            () -> FeatureLevel.of(state.store()),
+            () -> FeatureLevel.of(served),
             limit,
             this::othersAndLearners,
             links,
@@ -253,14 +255,13 @@ public final class Replica {
     this.writes = writes(context);
     this.groupReads =
         new GroupReads(
-            call -> state.store(),
+            call -> ServedStore.withUserCursors(state),
             largeReads,
             readTimestamps,
             context.threads().readers(),
             lifecycle);
     this.outcomes =
-        new GroupOutcomes(
-            call -> state.store(), submitter, readTimestamps, context.threads(), lifecycle);
+        new GroupOutcomes(call -> served, submitter, readTimestamps, context.threads(), lifecycle);
     this.commits = CommitSource.of(state.store());
     this.router =
         new Router(

@@ -157,7 +157,7 @@ public final class Sharding {
           if (running.compareAndSet(false, true)) {
             try {
               task.run();
-            } catch (IllegalStateException e) {
+            } catch (IllegalStateException | UnavailableException e) {
               if (!closed) { // else the stores have closed under it
                 throw e;
               }
