@@ -119,13 +119,21 @@ final class FaultyRoute implements UnaryOperator<LeaderRoute>, LeaderRoute {
 
   @Override
   public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
-    if (!(request instanceof PeerRequest.Submit submit)) {
-      return inner.ask(peer, request);
+    Fault met = Fault.NONE;
+    PeerRequest sent = request;
+    if (request instanceof PeerRequest.Submit one) {
+      met = take(one.command());
+      sent = new PeerRequest.Submit(changed(one.command()), one.timeoutMillis());
+    } else if (request instanceof PeerRequest.SubmitAll all) {
+      for (ByteString command : all.commands()) {
+        Fault its = take(command);
+        met = its == Fault.NONE ? met : its;
+      }
+      sent =
+          new PeerRequest.SubmitAll(
+              all.commands().stream().map(this::changed).toList(), all.timeoutMillis(), false);
     }
-    Fault met = take(submit.command());
-    ByteString command = changed(submit.command());
-    CompletableFuture<PeerAnswer> answer =
-        inner.ask(peer, new PeerRequest.Submit(command, submit.timeoutMillis()));
+    CompletableFuture<PeerAnswer> answer = inner.ask(peer, sent);
     return switch (met) {
       case ANSWER_LOST ->
           answer.thenCompose(done -> CompletableFuture.failedFuture(new IOException("lost")));

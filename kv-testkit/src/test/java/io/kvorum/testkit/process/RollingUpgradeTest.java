@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas of a {@link Release} and of this version in one cluster. */
 @Timeout(1200)
@@ -361,6 +363,28 @@ final class RollingUpgradeTest {
     assertThat(lock(from, "look")).isEqualTo(token);
     assertThat(lock(from, "release")).isZero();
     return await().atMost(PATIENCE).until(() -> lock(to, "look"), next -> next > token);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0.2.0", "0.3.0"})
+  void anOlderLeaderAnswersEachOfManyWritesOfAFollower(String version) {
+    startAll(version);
+    lead("n1");
+    replica("n3").close();
+    replicas.remove("n3");
+    KvNode.Builder upgraded =
+        KvNode.builder().peer("n3").group(group).dataDir(folder.resolve("n3"));
+    try (KvNode follower = upgraded.requestTimeout(PATIENCE).start()) {
+      lead("n1");
+      List<byte[]> keys = IntStream.range(0, 200).mapToObj(i -> ("m" + i).getBytes(UTF_8)).toList();
+      List<CompletableFuture<Commit>> puts =
+          keys.stream().map(key -> follower.kv().putAsync(key, key)).toList();
+      for (int i = 0; i < keys.size(); i++) {
+        long ts = puts.get(i).join().timestamp();
+        assertThat(follower.kv().get(keys.get(i), ReadOptions.at(ts))).isEqualTo(keys.get(i));
+        assertThat(follower.kv().get(keys.get(i), ReadOptions.at(ts - 1))).isNull();
+      }
+    }
   }
 
   @Test

@@ -49,6 +49,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -180,6 +181,28 @@ class AccessTest {
           .contains(REFUSED);
     }
     assertThat(n1.kv().get(KEY)).isEqualTo(KEY);
+  }
+
+  @Test
+  void eachCommandOfAMessageNeedsItsOwnRight() {
+    KvNode n1 = found(tls(1).allowRead(host(2)).allowWrite(host(3)));
+    n1.kv().put(KEY, KEY);
+    List<ByteString> commands =
+        List.of(
+            Commands.write(List.of(Mutation.delete(KEY))), Commands.of(new Request.Watermark(1)));
+    PeerRequest both = new PeerRequest.SubmitAll(commands, PATIENCE.toMillis(), false);
+
+    for (int readerOrStranger : List.of(2, 4)) {
+      assertThat(((PeerAnswer.Answers) ask(readerOrStranger, both)).each())
+          .hasSize(2)
+          .allMatch(answer -> answer.toString().contains(REFUSED));
+    }
+    assertThat(n1.kv().get(KEY)).isEqualTo(KEY);
+
+    List<PeerAnswer> ofWriter = ((PeerAnswer.Answers) ask(3, both)).each();
+    assertThat(ofWriter.get(0)).isInstanceOf(PeerAnswer.Applied.class);
+    assertThat(ofWriter.get(1).toString()).contains(REFUSED);
+    assertThat(n1.kv().get(KEY)).isNull();
   }
 
   @Test

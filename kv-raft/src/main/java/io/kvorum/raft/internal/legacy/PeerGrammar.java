@@ -157,6 +157,7 @@ final class PeerGrammar {
     return !(request instanceof PeerRequest.AskNodeStatus
         || request instanceof PeerRequest.CloseTimestamp
         || request instanceof PeerRequest.Turn
+        || request instanceof PeerRequest.SubmitAll
         || request instanceof PeerRequest.Call);
   }
 

@@ -21,6 +21,17 @@ public sealed interface PeerAnswer {
   record Applied(ByteString reply) implements PeerAnswer {}
 
   /**
+   * The answers to several commands, in their order.
+   *
+   * @param each {@link Applied} or {@link Refused}
+   */
+  record Answers(List<PeerAnswer> each) implements PeerAnswer {
+    public Answers {
+      each = List.copyOf(each);
+    }
+  }
+
+  /**
    * The term of the answering replica.
    *
    * @param promiseMillis how long from now on it will support no other leader than the asker

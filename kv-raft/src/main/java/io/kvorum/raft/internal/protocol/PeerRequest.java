@@ -40,6 +40,26 @@ public sealed interface PeerRequest {
   }
 
   /**
+   * Several {@link Submit}s in one message. Releases before 0.4 refuse it as {@link
+   * Refusal#INVALID}, and do nothing.
+   */
+  record SubmitAll(List<ByteString> commands, long timeoutMillis, boolean mayForward)
+      implements Expects<PeerAnswer.Answers> {
+
+    /** The most commands in one message. */
+    public static final int MOST = 256;
+
+    public SubmitAll {
+      commands = List.copyOf(commands);
+    }
+
+    /** The requests that this one stands for. */
+    public List<Submit> each() {
+      return commands.stream().map(one -> new Submit(one, timeoutMillis, mayForward)).toList();
+    }
+  }
+
+  /**
    * What is your term, and for how long do you support me?
    *
    * @param asker who asks, as the leader

@@ -7,6 +7,7 @@ import io.kvorum.fsm.wire.MalformedCommandException;
 import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.protocol.NodeProto.AcquaintedProto;
 import io.kvorum.raft.internal.protocol.NodeProto.AnswerProto;
+import io.kvorum.raft.internal.protocol.NodeProto.AnswersProto;
 import io.kvorum.raft.internal.protocol.NodeProto.GreetingProto;
 import io.kvorum.raft.internal.protocol.NodeProto.HeartbeatsProto;
 import io.kvorum.raft.internal.protocol.NodeProto.MembersProto;
@@ -14,10 +15,12 @@ import io.kvorum.raft.internal.protocol.NodeProto.PausedProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ReadIndexProto;
 import io.kvorum.raft.internal.protocol.NodeProto.RequestProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
+import io.kvorum.raft.internal.protocol.NodeProto.SubmitAllProto;
 import io.kvorum.raft.internal.protocol.NodeProto.TurnProto;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -62,6 +65,13 @@ public final class Wire {
     if (request instanceof PeerRequest.Submit submit) {
       proto.setSubmit(submit.mayForward()).setTimeoutMillis(submit.timeoutMillis());
       payload = submit.command();
+    } else if (request instanceof PeerRequest.SubmitAll all) {
+      proto
+          .setTimeoutMillis(all.timeoutMillis())
+          .setSubmitAll(
+              SubmitAllProto.newBuilder()
+                  .addAllCommands(all.commands())
+                  .setMayForward(all.mayForward()));
     } else if (request instanceof PeerRequest.TermProbe probe) {
       proto.setTermProbe(true).setMember(probe.asker());
     } else if (request instanceof PeerRequest.ReadIndex read) {
@@ -148,6 +158,7 @@ public final class Wire {
     long millis = proto.getTimeoutMillis();
     return switch (proto.getKindCase()) {
       case SUBMIT -> new PeerRequest.Submit(proto.getPayload(), millis, proto.getSubmit());
+      case SUBMIT_ALL -> submitAll(proto.getSubmitAll(), millis);
       case TERM_PROBE -> new PeerRequest.TermProbe(member);
       case READ_INDEX -> {
         ReadIndexProto read = proto.getReadIndex();
@@ -193,6 +204,13 @@ public final class Wire {
     };
   }
 
+  private static PeerRequest submitAll(SubmitAllProto all, long millis) throws IOException {
+    if (all.getCommandsCount() > PeerRequest.SubmitAll.MOST) {
+      throw new IOException("a request with " + all.getCommandsCount() + " commands");
+    }
+    return new PeerRequest.SubmitAll(all.getCommandsList(), millis, all.getMayForward());
+  }
+
   /* Names and addresses end up in lines of files and of the log. */
   private static String name(String text) throws IOException {
     for (int i = 0; i < text.length(); i++) {
@@ -229,6 +247,8 @@ public final class Wire {
     if (answer instanceof PeerAnswer.Applied applied) {
       proto.setApplied(true);
       payload = applied.reply();
+    } else if (answer instanceof PeerAnswer.Answers answers) {
+      proto.setAnswers(answers(answers));
     } else if (answer instanceof PeerAnswer.Term term) {
       proto.setTerm(Protos.pair(term.term(), term.promiseMillis()));
     } else if (answer instanceof PeerAnswer.Index index) {
@@ -287,6 +307,18 @@ public final class Wire {
     }
   }
 
+  private static AnswersProto.Builder answers(PeerAnswer.Answers answers) {
+    AnswersProto.Builder proto = AnswersProto.newBuilder();
+    for (PeerAnswer answer : answers.each()) {
+      AnswersProto.One.Builder one = AnswersProto.One.newBuilder();
+      proto.addAnswers(
+          answer instanceof PeerAnswer.Applied applied
+              ? one.setApplied(applied.reply())
+              : one.setRefused(((PeerAnswer.Refused) answer).status()));
+    }
+    return proto;
+  }
+
   private static MembersProto.Builder members(PeerAnswer.Members response) {
     MembersProto.Builder proto =
         MembersProto.newBuilder()
@@ -319,6 +351,7 @@ public final class Wire {
     return switch (proto.getKindCase()) {
       case REFUSED -> new PeerAnswer.Refused(proto.getRefused());
       case APPLIED -> new PeerAnswer.Applied(proto.getPayload());
+      case ANSWERS -> answers(proto.getAnswers());
       case TERM -> new PeerAnswer.Term(proto.getTerm().getFirst(), proto.getTerm().getSecond());
       case INDEX -> new PeerAnswer.Index(proto.getIndex());
       case DONE -> new PeerAnswer.Done();
@@ -359,6 +392,18 @@ public final class Wire {
       case KIND_NOT_SET ->
           throw new IOException("an answer of a kind that this release does not know");
     };
+  }
+
+  /* A kind that is unknown here becomes a refusal that leaves the outcome open. */
+  private static PeerAnswer answers(AnswersProto proto) {
+    List<PeerAnswer> each = new ArrayList<>(proto.getAnswersCount());
+    for (AnswersProto.One one : proto.getAnswersList()) {
+      each.add(
+          one.hasApplied()
+              ? new PeerAnswer.Applied(one.getApplied())
+              : new PeerAnswer.Refused(one.getRefused()));
+    }
+    return new PeerAnswer.Answers(each);
   }
 
   private static PeerAnswer members(MembersProto proto) throws IOException {

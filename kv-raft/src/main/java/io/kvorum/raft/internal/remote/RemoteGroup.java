@@ -299,25 +299,34 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
 
     @Override
     public CompletableFuture<PeerAnswer> ask(String peer, PeerRequest request) {
-      if (!(request instanceof PeerRequest.Submit submit)) {
-        return links.ask(peer, request);
+      if (request instanceof PeerRequest.Submit one) {
+        return submit(
+            peer,
+            new PeerRequest.Submit(
+                one.command(), one.timeoutMillis(), leaderCache.isContact(peer)));
+      } else if (request instanceof PeerRequest.SubmitAll all) {
+        return submit(
+            peer,
+            new PeerRequest.SubmitAll(
+                all.commands(), all.timeoutMillis(), leaderCache.isContact(peer)));
       }
-      boolean mayForward = leaderCache.isContact(peer);
-      PeerRequest.Submit sent =
-          new PeerRequest.Submit(submit.command(), submit.timeoutMillis(), mayForward);
-      CompletableFuture<PeerAnswer> asked = askMember(peer, sent);
-      return Response.to(sent, asked)
-          .thenCompose(
-              response -> {
-                if (response.failure().isPresent()
-                    || response
-                        .refusal()
-                        .filter(no -> Status.isOfReplica(no.status()))
-                        .isPresent()) {
+      return links.ask(peer, request);
+    }
+
+    private CompletableFuture<PeerAnswer> submit(String peer, PeerRequest request) {
+      return askMember(peer, request)
+          .whenComplete(
+              (answer, error) -> {
+                if (error != null || blamesReplica(answer)) {
                   leaderCache.doubt(peer);
                 }
-                return asked;
               });
+    }
+
+    private static boolean blamesReplica(PeerAnswer answer) {
+      return answer instanceof PeerAnswer.Answers answers
+          ? answers.each().stream().anyMatch(ToLeader::blamesReplica)
+          : answer instanceof PeerAnswer.Refused refused && Status.isOfReplica(refused.status());
     }
 
     @Override

@@ -32,6 +32,9 @@ record PeerHandlers(
     RaftGroup server = replica.server();
     Membership membership = replica.membership();
     dispatcher.on(PeerRequest.Submit.class, this::submit);
+    dispatcher.onOwned(
+        PeerRequest.SubmitAll.class,
+        (all, caller) -> submitter.together(() -> dispatcher.answerEach(all, caller)));
     dispatcher.on(PeerRequest.ReadIndex.class, this::readIndex);
     dispatcher.onOwned(PeerRequest.Turn.class, submitter.turns()::answer);
     dispatcher.on(PeerRequest.Pause.class, replica::keepBack);

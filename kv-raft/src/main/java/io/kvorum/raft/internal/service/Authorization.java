@@ -63,6 +63,8 @@ record Authorization(Identities members, Identities nodes) {
     } else if (request instanceof PeerRequest.StoreBlob
         || request instanceof PeerRequest.HoldsBlobs) {
       return sender.may(Right.WRITE);
+    } else if (request instanceof PeerRequest.SubmitAll) {
+      return true; // each of its commands is dispatched, and so checked, as a Submit
     } else if (request instanceof PeerRequest.Submit submit) {
       return sender.may(Right.READ) && maySubmit(submit.command(), sender);
     }

@@ -13,6 +13,8 @@ import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.PeerIdentity;
 import io.kvorum.raft.internal.tls.Right;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +28,9 @@ import java.util.function.UnaryOperator;
 public final class Dispatcher {
 
   private static final long LONGEST_TIMEOUT_MILLIS = 3_600_000;
+
+  /** Half of what every node takes in one message. */
+  private static final int REPLY_BYTES = 512 * 1024;
 
   private interface Handler {
     CompletableFuture<PeerAnswer> answer(PeerRequest request, Caller caller, PeerIdentity granted);
@@ -115,6 +120,37 @@ public final class Dispatcher {
       throw new InvalidArgumentException("no group answers " + request.getClass().getSimpleName());
     }
     return handler.answer(request, caller, granted);
+  }
+
+  /** Answers each command as if it had come alone. Completes with the last of these answers. */
+  public CompletableFuture<PeerAnswer> answerEach(PeerRequest.SubmitAll all, Caller caller) {
+    List<CompletableFuture<PeerAnswer>> each = new ArrayList<>();
+    for (PeerRequest.Submit submit : all.each()) {
+      try {
+        each.add(answer(submit, caller).exceptionally(PeerAnswer.Refused::of));
+      } catch (RuntimeException e) {
+        each.add(CompletableFuture.completedFuture(PeerAnswer.Refused.of(e)));
+      }
+    }
+    return CompletableFuture.allOf(each.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> inOneMessage(each.stream().map(CompletableFuture::join).toList()));
+  }
+
+  /* Outcomes may name long keys. The sender repeats a write whose outcome is left out. */
+  static PeerAnswer.Answers inOneMessage(List<PeerAnswer> answered) {
+    List<PeerAnswer> each = new ArrayList<>(answered.size());
+    long bytes = 0;
+    for (PeerAnswer answer : answered) {
+      int size = answer instanceof PeerAnswer.Applied applied ? applied.reply().size() : 0;
+      if (size > 0 && bytes > 0 && bytes + size > REPLY_BYTES) {
+        each.add(
+            new PeerAnswer.Refused(Refusal.OUTCOME_UNKNOWN, "the outcome did not fit the answer"));
+      } else {
+        each.add(answer);
+        bytes += size;
+      }
+    }
+    return new PeerAnswer.Answers(each);
   }
 
   private CompletableFuture<PeerAnswer> answer(CallProto call, Caller caller) {

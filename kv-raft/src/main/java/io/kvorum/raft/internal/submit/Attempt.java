@@ -9,14 +9,11 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
-import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.observe.EntryTimes;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,37 +123,46 @@ final class Attempt implements ProposalBatcher.Member {
 
   // ---- another replica leads -----------------------------------------------------------------
 
-  /** Sends the command; the owner has confirmed that the attempt begins. */
-  void send(LeaderRoute route, long timeoutMillis) {
-    String peer = leader == null ? route.self() : leader;
-    CompletableFuture<Void> unused =
-        route
-            .call(peer, new PeerRequest.Submit(command.command(), timeoutMillis))
-            .thenAccept(response -> answered(peer, response));
+  /** How long the leader may take from now on; 0: too little time is left to ask it. */
+  long timeoutMillis() {
+    return owner.leaderMillis();
   }
 
-  private void answered(String peer, Response<PeerAnswer.Applied> response) {
-    PeerAnswer.Applied applied = response.answer().orElse(null);
-    PeerAnswer.Refused refused = response.refusal().orElse(null);
-    if (applied != null) {
+  /** The leader has answered for this command. */
+  void answered(PeerAnswer answer) {
+    if (answer instanceof PeerAnswer.Applied applied) {
       Reply reply;
       try {
         reply = Replies.decode(applied.reply());
       } catch (RuntimeException e) {
-        owner.lost(this, "the answer of " + peer + " could not be read", e);
+        unreadable(e);
         return;
       }
       applied(reply);
-    } else if (refused != null) {
-      refused(peer + ": " + refused.why(), refused);
-    } else if (response.cause() instanceof NeverSentException never) {
-      owner.refused(this, null, String.valueOf(never.getMessage()));
+    } else if (answer instanceof PeerAnswer.Refused refused) {
+      refused(leader + ": " + refused.why(), refused);
+    } else {
+      unreadable(new KvException("it has answered " + answer));
+    }
+  }
+
+  private void unreadable(RuntimeException why) {
+    owner.lost(this, "the answer of " + leader + " could not be read", why);
+  }
+
+  /** No answer will come. */
+  void failed(Throwable cause) {
+    if (cause instanceof NeverSentException) {
+      notSent(String.valueOf(cause.getMessage()));
     } else {
       owner.lost(
-          this,
-          "the connection to the leader " + peer + " broke; the write may commit",
-          response.cause());
+          this, "the connection to the leader " + leader + " broke; the write may commit", cause);
     }
+  }
+
+  /** The leader has not got the command. */
+  void notSent(String why) {
+    owner.refused(this, null, why);
   }
 
   private void refused(String why, PeerAnswer.Refused refused) {

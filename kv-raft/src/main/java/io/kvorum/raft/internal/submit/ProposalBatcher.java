@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,11 @@ final class ProposalBatcher {
    * than its region, which is a MiB in a small heap, a second region for itself.
    */
   static final int BATCH_BYTES = 1_000_000;
+
+  /* Set while the thread is in together(). */
+  private static final ThreadLocal<@Nullable Gathered> GATHERED = new ThreadLocal<>();
+
+  private record Gathered(ProposalBatcher batcher, List<Member> members) {}
 
   private final Function<ProposalGate, CompletableFuture<Reply>> proposer;
   private final Scheduler scheduler;
@@ -136,14 +142,41 @@ final class ProposalBatcher {
 
   /** Proposes the command now, or with others when enough have come or an earlier entry is done. */
   void add(Member member) {
+    Gathered gathered = GATHERED.get();
+    if (gathered != null && gathered.batcher() == this) {
+      gathered.members().add(member);
+    } else {
+      addAll(List.of(member));
+    }
+  }
+
+  /** Runs code, and adds its commands afterwards, all at once. Else the first would go alone. */
+  <T> T together(Supplier<T> adding) {
+    Gathered outer = GATHERED.get();
+    List<Member> members = new ArrayList<>();
+    GATHERED.set(new Gathered(this, members));
+    try {
+      return adding.get();
+    } finally {
+      GATHERED.set(outer);
+      addAll(members);
+    }
+  }
+
+  private void addAll(List<Member> members) {
     Predicate<ByteString> now = passes;
-    boolean isPassing = now != null && now.test(member.command().command());
+    List<Member> pass =
+        now == null
+            ? List.of()
+            : members.stream().filter(member -> now.test(member.command().command())).toList();
     synchronized (this) {
-      if (isPassing) {
-        passing.add(member);
-      } else {
-        waiting.add(member);
-        waitingBytes += sizeOf(member);
+      for (Member member : members) {
+        if (pass.contains(member)) {
+          passing.add(member);
+        } else {
+          waiting.add(member);
+          waitingBytes += sizeOf(member);
+        }
       }
     }
     proposeNext();

@@ -8,6 +8,7 @@ import io.kvorum.api.OutcomeUnknownException;
 import io.kvorum.api.OverloadedException;
 import io.kvorum.api.UnavailableException;
 import io.kvorum.fsm.wire.CommandPart;
+import io.kvorum.fsm.wire.Commands;
 import io.kvorum.fsm.wire.Outcome;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.NotLeaderHereException;
@@ -127,7 +128,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     Optional<String> leader = route.leader();
     if (route.isElected()) {
       Attempt here = Attempt.here(this, command, begun);
-      if (becomes(here, false)) {
+      if (becomes(here)) {
         submitter.groups().add(here);
       }
     } else if (kind.isForwarded()) {
@@ -138,21 +139,35 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
     } else if (leader.isEmpty() || leader.get().equals(route.self())) {
       tryLater("no leader is known");
     } else {
-      forward(route, Attempt.through(this, command, leader.get()));
+      forward(command, leader.get());
     }
   }
 
-  private void forward(LeaderRoute route, Attempt attempt) {
-    // The leader gets a little less time, so that its own verdict still arrives here in time.
-    long timeoutMillis = deadline.remainingMillis() * 9 / 10;
-    if (timeoutMillis > 0 && becomes(attempt, true)) {
-      attempt.send(route, timeoutMillis);
+  private void forward(CommandPart command, String leader) {
+    Attempt attempt = Attempt.through(this, command, leader);
+    if (leaderMillis() == 0 || !becomes(attempt)) {
+      return;
+    } else if (mayTravelWithOthers()) {
+      submitter.forwarderTo(leader).add(attempt);
+    } else {
+      submitter.forwarderTo(leader).sendPast(attempt);
     }
   }
 
-  private boolean becomes(Attempt attempt, boolean begins) {
+  /** The leader gets a little less time, so that its own verdict still arrives here in time. */
+  long leaderMillis() {
+    return deadline.remainingMillis() * 9 / 10;
+  }
+
+  /* A lease has a stream of its own. An urgent command passes a pause that holds the others up. */
+  private boolean mayTravelWithOthers() {
+    return kind == Kind.NUMBERED
+        || !(kind.isUrgent() || Commands.isLease(content) || Urgency.is(content, request -> true));
+  }
+
+  private boolean becomes(Attempt attempt) {
     holds.incrementAndGet();
-    boolean current = progress.next(attempt, begins);
+    boolean current = progress.next(attempt);
     if (!current) {
       release();
     }
@@ -251,7 +266,7 @@ final class Submission extends OpenCalls.Call implements PendingWrite {
   // ---- how an attempt ends -------------------------------------------------------------------
 
   /**
-   * The attempt is about to be proposed: from now on it may be in the log.
+   * The attempt is about to be proposed or sent: from now on it may be in the log.
    *
    * @return false: the attempt was given up meanwhile
    */

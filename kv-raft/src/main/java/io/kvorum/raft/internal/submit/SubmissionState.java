@@ -59,12 +59,12 @@ final class SubmissionState {
   // ---- attempts ------------------------------------------------------------------------------
 
   /** Makes an attempt the current one; false if the submission is settled. */
-  synchronized boolean next(Attempt attempt, boolean begins) {
+  synchronized boolean next(Attempt attempt) {
     if (settled) {
       return false;
     }
     current = attempt;
-    begun = begins;
+    begun = false;
     return true;
   }
 
@@ -87,7 +87,7 @@ final class SubmissionState {
     return true;
   }
 
-  /** Gives up the current attempt, in doubt, if it is at a replica that does not lead any more. */
+  /** Gives up the current attempt if it is for a replica that does not lead any more. */
   synchronized boolean leave(Optional<String> leader) {
     Attempt attempt = current;
     if (settled
@@ -97,8 +97,8 @@ final class SubmissionState {
         || leader.equals(attempt.leader())) {
       return false;
     }
+    doubt |= begun;
     end();
-    doubt = true;
     problem = attempt.leader().get() + " was asked, and does not lead any more";
     return true;
   }

@@ -15,8 +15,10 @@ import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.observe.EntryTimes;
 import io.kvorum.raft.observe.NodeStatistics;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -43,6 +45,7 @@ public final class Submitter {
   private final InFlight delayed;
   private final ReserveGate reserve;
   private final ProposalBatcher groups;
+  private final Map<String, Forwarder> forwarders = new ConcurrentHashMap<>(); // by leader
   private final WriteSessions sessions;
   private final Turns turns;
   private final int maxCommandBytes;
@@ -160,6 +163,11 @@ public final class Submitter {
     }
   }
 
+  /** Runs code that submits several commands. If this replica leads, they share an entry. */
+  public <T> T together(Supplier<T> submitting) {
+    return groups.together(submitting);
+  }
+
   /**
    * Submits a batch of a lease. The batch is accepted even beyond the in-flight limits: a lease has
    * one batch under way at a time, and loses its locks if that waits.
@@ -272,6 +280,10 @@ public final class Submitter {
 
   ProposalBatcher groups() {
     return groups;
+  }
+
+  Forwarder forwarderTo(String leader) {
+    return forwarders.computeIfAbsent(leader, id -> new Forwarder(route, id, scheduler));
   }
 
   ReserveGate reserve() {

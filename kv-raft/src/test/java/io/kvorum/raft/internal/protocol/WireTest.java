@@ -39,6 +39,7 @@ class WireTest {
       List.of(
           new PeerRequest.Submit(BODY, 258),
           new PeerRequest.Submit(ByteString.EMPTY, 0, true),
+          new PeerRequest.SubmitAll(List.of(BODY, ByteString.EMPTY), 258, true),
           new PeerRequest.TermProbe(""),
           new PeerRequest.ReadIndex("n2", 5, false),
           new PeerRequest.ReadIndex("n2", 5, true, OptionalLong.of(0)),
@@ -64,6 +65,10 @@ class WireTest {
   private static final List<PeerAnswer> ANSWERS =
       List.of(
           new PeerAnswer.Applied(BODY),
+          new PeerAnswer.Answers(
+              List.of(
+                  new PeerAnswer.Applied(ByteString.EMPTY),
+                  new PeerAnswer.Refused(Refusal.DISK_FULL, "why"))),
           new PeerAnswer.Term(7, 8),
           new PeerAnswer.Index(-1),
           new PeerAnswer.Index(0),

@@ -65,6 +65,16 @@ class ProposalBatcherTest {
   }
 
   @Test
+  void commandsThatAreAddedTogetherShareAnEntry() {
+    List<Caller> callers = groups.together(() -> callers(5));
+    assertThat(proposed).extracting(Proposed::requests).containsExactly(5);
+    apply(0);
+    assertThat(callers.get(4).answers).containsExactly("applied 4");
+    callers(1);
+    assertThat(proposed).extracting(Proposed::requests).containsExactly(5, 1);
+  }
+
+  @Test
   void aSecondEntryWaitsUntilItCarriesAsMuchAsTheFirst() {
     callers(8);
     apply(0);
