@@ -71,6 +71,7 @@ final class Forwarder {
     this.leader = leader;
     this.scheduler = scheduler;
     this.batchesFrom = scheduler.nanos();
+    this.lastSent = batchesFrom - DISTANCE_NANOS;
   }
 
   /** Sends the command now, or with others in a moment. */
