@@ -7,16 +7,17 @@ import io.kvorum.bench.delay.Delays;
 import io.kvorum.bench.driver.BlockDevice;
 import io.kvorum.bench.driver.FsyncProbe;
 import io.kvorum.bench.driver.Json;
-import io.kvorum.bench.driver.LoadCase;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
+import io.kvorum.bench.jmh.EarlierRelease;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.load.LoadOptions;
 import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.PeerStart;
 import io.kvorum.bench.peer.Place;
+import io.kvorum.bench.tls.SelfSigned;
 import io.kvorum.testkit.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -26,12 +27,13 @@ import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -44,7 +46,8 @@ import picocli.CommandLine.ParameterException;
     mixinStandardHelpOptions = true,
     description = {
       "Measures Kvorum and its peers in one run, in turns: three replicas each, each in"
-          + " a process of its own, the log fsynced. A system that cannot run here is skipped, with"
+          + " a process of its own, the log fsynced. Each is first warmed until its compilers are"
+          + " nearly idle. A system that cannot run here is skipped, with"
           + " a line that says why. Prints a table of medians and ratios, and what an operation"
           + " costs the leader and a follower; leaves compare.json, report.html and the replicas'"
           + " logs in a folder."
@@ -53,16 +56,12 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   private static final int REPLICAS = 3;
   private static final double MAX_DELAY_MILLIS = 100;
+  private static final int MAX_WARMUP_SECONDS = 3_600;
   private static final String HEAP = "-Xmx1g";
 
-  /** Keeps the compiler threads alive: a thread that has ended no longer reports its time. */
-  private static final String LASTING_COMPILERS = "-XX:-UseDynamicNumberOfCompilerThreads";
-
-  /** Warnings only, to stderr. */
-  private static final String LOG_SETTINGS =
-      "-Dlogback.configurationFile=io/kvorum/bench/peer/logback.xml";
-
   @Mixin private LoadOptions options = new LoadOptions();
+
+  @Mixin private EarlierRelease earlier = new EarlierRelease();
 
   @Option(
       names = "--systems",
@@ -70,8 +69,18 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
       paramLabel = "NAME",
       description =
           "Which ones, of: ${COMPLETION-CANDIDATES}. Ratios are those of the first one. Default:"
-              + " all of them.")
-  private List<PeerSystem> wanted = List.of(PeerSystem.values());
+              + " those before kvorum-tls. --earlier adds kvorum-earlier.")
+  private List<PeerSystem> wanted =
+      Stream.of(PeerSystem.values()).filter(PeerSystem::isDefault).toList();
+
+  @Option(
+      names = "--warmup-limit",
+      paramLabel = "S",
+      defaultValue = "300",
+      description =
+          "Each system is warmed until its compilers are nearly idle, but no longer than this."
+              + " --warmup asks for a fixed time instead. Default: ${DEFAULT-VALUE}.")
+  private int warmupLimit;
 
   @Option(
       names = "--memory",
@@ -115,8 +124,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
 
   private final int electionFactor;
 
-  /** The cases that replace the cases of the options; empty for none. */
-  private List<LoadCase> fixedCases = List.of();
+  /** The cases that replace the cases of the options; null for none. */
+  private @Nullable Cases fixedCases;
 
   /** The command. */
   public CompareCommand() {
@@ -129,9 +138,9 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   }
 
   /** With cases that no options can name, such as a closed loop beside fixed rates. */
-  static CompareCommand of(List<LoadCase> cases) {
+  static CompareCommand of(Cases cases) {
     CompareCommand command = new CompareCommand();
-    command.fixedCases = List.copyOf(cases);
+    command.fixedCases = cases;
     return command;
   }
 
@@ -139,6 +148,11 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
   public Integer call() {
     options.check();
     options.check(mebibytes >= 0, "--memory is " + mebibytes + ", it cannot be below 0");
+    check("--warmup-limit", warmupLimit, 1, MAX_WARMUP_SECONDS);
+    options.check(
+        !(isGiven("--warmup") && isGiven("--warmup-limit")),
+        "--warmup is a fixed time, so it takes no --warmup-limit");
+    earlier.check(spec());
     Delays delays = delays();
     try (DelayProgram program = new DelayProgram()) {
       Optional<String> unavailable = program.unavailable(delays);
@@ -178,26 +192,33 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     return millis;
   }
 
-  private List<LoadCase> cases() {
-    return fixedCases.isEmpty() ? options.cases() : fixedCases;
+  private boolean isGiven(String option) {
+    return spec().commandLine().getParseResult().hasMatchedOption(option);
   }
 
   private CompareReport measure(DelayProgram program, Path folder, Path results)
       throws IOException, InterruptedException {
     Machine machine = Machine.here(FsyncProbe.medianMicros(folder));
+    Cases cases = fixedCases == null ? Cases.alike(options.cases()) : fixedCases;
+    double fixedWarmup = isGiven("--warmup") ? options.warmup() : 0;
+    double limit = isGiven("--warmup") ? 0 : warmupLimit;
+    Set<PeerSystem> systems = new LinkedHashSet<>(wanted);
+    earlier.folder().ifPresent(jars -> systems.add(PeerSystem.KVORUM_EARLIER));
+    BlockDevice device = BlockDevice.of(folder);
     List<String> notes = new ArrayList<>();
-    Map<String, RunningSystem> systems = new LinkedHashMap<>();
-    try {
-      for (PeerSystem system : wanted.stream().distinct().toList()) {
-        start(system, program, folder, results, systems, notes);
+    try (CompareRun run = new CompareRun(cases, device, notes, err())) {
+      for (PeerSystem system : systems) {
+        try {
+          run.add(system, start(system, program, folder, results), limit);
+        } catch (LoadFailedException e) {
+          run.note(system + " is skipped: " + e.getMessage());
+        }
       }
-      if (systems.isEmpty()) {
+      if (run.isEmpty()) {
         throw new BenchmarkFailedException("no system could be started", null);
       }
-      BlockDevice device = BlockDevice.of(folder);
-      CompareRun run = new CompareRun(systems, cases(), device, notes, err());
-      if (options.warmup() > 0) {
-        run.warmUp(options.warmup());
+      if (fixedWarmup > 0) {
+        run.warmUp(fixedWarmup);
       }
       run.measure(options.rounds(), options.seconds());
       return new CompareReport(
@@ -206,65 +227,51 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
           options.keys(),
           options.rounds(),
           options.seconds(),
-          options.warmup(),
+          fixedWarmup,
+          limit,
           HEAP,
           delays(),
           spread,
-          cases(),
+          cases.all(),
+          cases.brief(),
           device.source(),
           run.results(),
           notes);
-    } finally {
-      systems.values().forEach(RunningSystem::close);
     }
   }
 
-  private void start(
-      PeerSystem system,
-      DelayProgram program,
-      Path folder,
-      Path results,
-      Map<String, RunningSystem> systems,
-      List<String> notes)
+  private RunningSystem start(PeerSystem system, DelayProgram program, Path folder, Path results)
       throws IOException, InterruptedException {
-    try {
-      List<String> jvm =
-          new ArrayList<>(
-              List.of(HEAP, LASTING_COMPILERS, LOG_SETTINGS, "-cp", PeerClassPath.of(system)));
-      // A JVM writes its own warnings to the standard output, which carries the answers.
-      jvm.addAll(List.of("-Xlog:disable", "-Xlog:all=warning:stderr"));
-      Path own = Files.createDirectory(folder.resolve(system.toString()));
-      int replicas = system.isReplicated() ? REPLICAS : 1;
-      List<Integer> ports = FreePorts.choose(2 * replicas);
-      DelayedHosts hosts = DelayedHosts.create(program, delays(), replicas);
-      List<PeerProcess> processes = new ArrayList<>();
-      for (int i = 0; i < replicas; i++) {
-        String name = "n" + (i + 1);
-        PeerStart start =
-            new PeerStart(
-                system.factory(),
-                Files.createDirectory(own.resolve(name)).toString(),
-                new Place(
-                    i,
-                    hosts.addresses(),
-                    ports.subList(0, replicas),
-                    ports.subList(replicas, 2 * replicas),
-                    (long) mebibytes << 20,
-                    options.keys(),
-                    electionFactor),
-                options.threads(),
-                options.seed());
-        Path log = results.resolve(system + "-" + name + ".log");
-        processes.add(PeerProcess.start(start, hosts.commandPrefix(i), jvm, log));
-      }
-      systems.put(system.toString(), new RunningSystem(system, processes, hosts, spread));
-      err().println(system + " is up");
-    } catch (LoadFailedException e) {
-      String note = system + " is skipped: " + e.getMessage();
-      notes.add(note);
-      err().println(note);
+    List<String> jvm = List.of(HEAP, "-cp", PeerClassPath.of(system, earlier));
+    Path own = Files.createDirectory(folder.resolve(system.toString()));
+    int replicas = system.isReplicated() ? REPLICAS : 1;
+    int count = system.hasClient() ? replicas + 1 : replicas;
+    List<Integer> ports = FreePorts.choose(2 * replicas);
+    DelayedHosts hosts = DelayedHosts.create(program, delays(), count);
+    if (system == PeerSystem.KVORUM_TLS) {
+      SelfSigned.write(own, hosts.addresses());
     }
-    err().flush();
+    List<PeerProcess> processes = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String name = i < replicas ? "n" + (i + 1) : "client";
+      PeerStart start =
+          new PeerStart(
+              system.factory(),
+              Files.createDirectory(own.resolve(name)).toString(),
+              new Place(
+                  i,
+                  hosts.addresses(),
+                  ports.subList(0, replicas),
+                  ports.subList(replicas, 2 * replicas),
+                  (long) mebibytes << 20,
+                  options.keys(),
+                  electionFactor),
+              options.threads(),
+              options.seed());
+      Path log = results.resolve(system + "-" + name + ".log");
+      processes.add(PeerProcess.start(start, hosts.commandPrefix(i), jvm, log));
+    }
+    return new RunningSystem(system, processes, hosts, spread);
   }
 
   private void report(CompareReport report, Path results) throws IOException {
@@ -276,6 +283,8 @@ public final class CompareCommand extends BenchCommand implements Callable<Integ
     stdout.print(CompareTable.of(report));
     stdout.println(report.device());
     report.conditions().forEach(stdout::println);
+    stdout.println(report.method());
+    report.warmth().forEach(stdout::println);
     report.notes().forEach(stdout::println);
     stdout.println("results: " + results + " (report.html, compare.json, logs)");
     stdout.flush();

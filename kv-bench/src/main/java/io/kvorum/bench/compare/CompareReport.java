@@ -7,6 +7,9 @@ import io.kvorum.bench.driver.Machine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A whole run, as it is written as JSON.
@@ -16,10 +19,12 @@ import java.util.Locale;
  * @param rounds of each case on each system
  * @param seconds of a round
  * @param warmupSeconds of each case on each system before the first round
+ * @param warmupLimit in seconds, of a {@link WarmUp} for each system instead; 0 for none
  * @param heap of each system's JVM, as the option says it
  * @param delays that were asked for
  * @param spread whether callers were distributed over all replicas
  * @param cases all cases that were requested
+ * @param briefCases those with shorter rounds: see {@link Cases}
  * @param device whose bytes were counted, or why none were
  * @param systems that were measured
  * @param notes one sentence for each skip or failure
@@ -31,13 +36,74 @@ record CompareReport(
     int rounds,
     double seconds,
     double warmupSeconds,
+    double warmupLimit,
     String heap,
     Delays delays,
     boolean spread,
     List<LoadCase> cases,
+    List<LoadCase> briefCases,
     String device,
     List<SystemResult> systems,
     List<String> notes) {
+
+  CompareReport {
+    briefCases = Objects.requireNonNullElse(briefCases, List.of()); // older results have none
+  }
+
+  /** The results of a system; empty if it was skipped. */
+  Optional<SystemResult> of(PeerSystem system) {
+    return systems.stream().filter(each -> each.system().equals(system.toString())).findFirst();
+  }
+
+  /** The rounds and the warm-up, in sentences. */
+  String method() {
+    String length = plain(seconds) + " s";
+    if (!briefCases.isEmpty()) {
+      List<String> full =
+          cases.stream()
+              .filter(load -> !briefCases.contains(load))
+              .map(load -> "\"" + load + "\"")
+              .toList();
+      length +=
+          " for "
+              + String.join(" and ", full)
+              + ", and of "
+              + plain(seconds / Cases.BRIEFER)
+              + " s for the other cases";
+    }
+    String warmUp =
+        warmupLimit > 0
+            ? "Each system was warmed until its compilers were nearly idle, for at most "
+                + plain(warmupLimit)
+                + " s."
+            : "Each system was warmed for " + plain(warmupSeconds) + " s with each case.";
+    return "Medians of "
+        + rounds
+        + (rounds == 1 ? " round of " : " rounds of ")
+        + length
+        + ". "
+        + warmUp;
+  }
+
+  private static String plain(double seconds) {
+    return String.format(Locale.ROOT, "%.1f", seconds).replaceFirst("\\.0$", "");
+  }
+
+  /** The name of the row of a first minute; empty if no system had one with this load. */
+  Optional<String> firstName(LoadCase load) {
+    return systems.stream()
+        .flatMap(system -> Stream.ofNullable(system.warmUp()))
+        .filter(warmUp -> warmUp.firstLoad().equals(load))
+        .map(WarmUp::firstName)
+        .findFirst();
+  }
+
+  /** How warm each system was: a heading, then a line each. */
+  List<String> warmth() {
+    List<String> lines = new ArrayList<>(List.of("a round is disturbed if " + Disturbance.RULE));
+    systems.forEach(system -> lines.add("  " + system.system() + ": " + system.warmth()));
+    return lines;
+  }
 
   /** The requested delays, then the delays that each system really had: a line each. */
   List<String> conditions() {

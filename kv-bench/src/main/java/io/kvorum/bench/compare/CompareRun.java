@@ -11,142 +11,219 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Measures every case on every system that is up, in turns, and records the costs. */
-final class CompareRun {
+final class CompareRun implements AutoCloseable {
 
-  private final Map<String, RunningSystem> systems;
-  private final List<LoadCase> cases;
+  private final Cases cases;
   private final List<String> notes;
   private final PrintWriter progress;
   private final BlockDevice device;
-  private final Map<String, Map<LoadCase, List<RoundResult>>> rounds = new LinkedHashMap<>();
-  private final Map<String, Map<LoadCase, List<Map<Cost, Double>>>> costs = new LinkedHashMap<>();
-  private final Map<String, Held> packets = new HashMap<>();
-  private final Map<String, Held> fsyncs = new HashMap<>();
+  private final List<Entrant> entrants = new ArrayList<>();
+
+  /** A system, and what has been measured of it. */
+  private static final class Entrant {
+    final PeerSystem name;
+    final RunningSystem system;
+    final Map<LoadCase, List<RoundResult>> rounds = new LinkedHashMap<>();
+    final Map<LoadCase, List<Map<Cost, Double>>> costs = new LinkedHashMap<>();
+    final List<Disturbance> disturbances = new ArrayList<>();
+    Held packets = Held.NOTHING;
+    Held fsyncs = Held.NOTHING;
+    @Nullable WarmUp warmUp;
+
+    Entrant(PeerSystem name, RunningSystem system) {
+      this.name = name;
+      this.system = system;
+    }
+
+    MeasuredDelays delays() {
+      return system.delays(packets, fsyncs);
+    }
+  }
 
   /**
    * A run.
    *
-   * @param systems the systems that are up, by name
    * @param device the device that the systems write to
    * @param notes to which sentences about failures are added
    */
-  CompareRun(
-      Map<String, RunningSystem> systems,
-      List<LoadCase> cases,
-      BlockDevice device,
-      List<String> notes,
-      PrintWriter progress) {
-    this.systems = systems;
+  CompareRun(Cases cases, BlockDevice device, List<String> notes, PrintWriter progress) {
     this.cases = cases;
     this.device = device;
     this.notes = notes;
     this.progress = progress;
-    for (String name : systems.keySet()) {
-      rounds.put(name, new LinkedHashMap<>());
-      costs.put(name, new LinkedHashMap<>());
+  }
+
+  /**
+   * Takes a system that has just been started, and closes it with this run.
+   *
+   * @param warmupLimit in seconds, of its {@link WarmUp}, which begins at once; 0 for none
+   */
+  void add(PeerSystem name, RunningSystem system, double warmupLimit)
+      throws IOException, InterruptedException {
+    Entrant entrant = new Entrant(name, system);
+    entrants.add(entrant);
+    say("%s is up", name);
+    List<LoadCase> mix = cases.all().stream().filter(load -> takes(entrant, load)).toList();
+    if (warmupLimit == 0 || mix.isEmpty()) {
+      return;
+    }
+    try {
+      WarmUp warmUp = WarmUp.run(subject(entrant), mix, warmupLimit, System::nanoTime);
+      entrant.warmUp = warmUp;
+      if (warmUp.warm()) {
+        say("%s was %s", name, warmUp);
+      } else {
+        note(name + " was " + warmUp);
+      }
+    } catch (LoadFailedException e) {
+      note(name + " is not warm, its warm-up failed: " + e.getMessage());
     }
   }
 
+  private WarmUp.Subject subject(Entrant entrant) {
+    return new WarmUp.Subject() {
+      @Override
+      public RoundResult round(LoadCase load, double seconds)
+          throws IOException, InterruptedException {
+        return CompareRun.this.round(entrant, load, seconds).result();
+      }
+
+      @Override
+      public List<Double> compileSeconds() throws InterruptedException {
+        return entrant.system.compileSeconds();
+      }
+    };
+  }
+
+  boolean isEmpty() {
+    return entrants.isEmpty();
+  }
+
+  /** A round of each case on each system, which does not count. */
   void warmUp(double seconds) throws IOException, InterruptedException {
-    for (LoadCase load : cases) {
-      for (String name : systems.keySet()) {
-        measure(name, load, seconds, false);
+    for (LoadCase load : cases.all()) {
+      for (Entrant entrant : entrants) {
+        measure(entrant, load, seconds, false);
       }
     }
   }
 
   void measure(int count, double seconds) throws IOException, InterruptedException {
-    List<String> order = new ArrayList<>(systems.keySet());
+    List<Entrant> order = new ArrayList<>(entrants);
     for (int round = 1; round <= count; round++) {
-      for (LoadCase load : cases) {
+      for (LoadCase load : cases.all()) {
         StringBuilder line = new StringBuilder();
-        for (String name : order) {
-          line.append(measure(name, load, seconds, true));
+        for (Entrant entrant : order) {
+          line.append(measure(entrant, load, cases.seconds(load, seconds), true));
         }
         say("round %d, %s:%s", round, load, line);
       }
       Collections.rotate(order, -1);
     }
-    systems.forEach(
-        (name, system) -> {
-          if (delays(name, system).overshot()) {
-            note(name + " had longer delays than were asked for: the machine was too busy");
-          }
-        });
+    for (Entrant entrant : entrants) {
+      if (entrant.delays().overshot()) {
+        note(entrant.name + " had longer delays than were asked for: the machine was too busy");
+      }
+    }
   }
 
-  private MeasuredDelays delays(String name, RunningSystem system) {
-    return system.delays(
-        packets.getOrDefault(name, Held.NOTHING), fsyncs.getOrDefault(name, Held.NOTHING));
-  }
-
-  private String measure(String name, LoadCase load, double seconds, boolean counts)
-      throws IOException, InterruptedException {
-    RunningSystem system = systems.get(name);
-    if (system == null || !system.isAlive() || !system.offers(load)) {
-      return "";
+  private boolean takes(Entrant entrant, LoadCase load) {
+    RunningSystem system = entrant.system;
+    if (!cases.of(entrant.name).contains(load) || !system.isAlive() || !system.offers(load)) {
+      return false;
     }
     if (system.cannotSpread(load)) {
-      note(name + " is left out where callers are at all replicas: only its leader takes requests");
+      note(
+          entrant.name
+              + " is left out where callers are at all replicas: only its leader takes requests");
+      return false;
+    }
+    return true;
+  }
+
+  private RunningSystem.Measured round(Entrant entrant, LoadCase load, double seconds)
+      throws IOException, InterruptedException {
+    RunningSystem.Measured measured = entrant.system.round(load, seconds);
+    String error = measured.result().firstError();
+    if (error != null) {
+      note(entrant.name + ", " + load + ": some requests failed, such as " + error);
+    }
+    return measured;
+  }
+
+  private String measure(Entrant entrant, LoadCase load, double seconds, boolean counts)
+      throws IOException, InterruptedException {
+    if (!takes(entrant, load)) {
       return "";
     }
     try {
       boolean counted = counts && load.workload().writes();
       Long before = counted ? device.settledBytes() : null;
-      RunningSystem.Measured measured = system.round(load, seconds);
+      RunningSystem.Measured measured = round(entrant, load, seconds);
       RoundResult result = measured.result();
       Long after = counted ? device.settledBytes() : null;
-      if (result.firstError() != null) {
-        note(name + ", " + load + ": some requests failed, such as " + result.firstError());
-      }
       if (counts) {
         if (before != null && after != null && result.operations() > 0) {
           measured.costs().put(Cost.DISK, (double) (after - before) / result.operations());
         }
-        of(rounds, name, load).add(result);
-        of(costs, name, load).add(measured.costs());
-        packets.merge(name, measured.packets(), Held::plus);
-        fsyncs.merge(name, measured.fsyncs(), Held::plus);
+        entrant.rounds.computeIfAbsent(load, any -> new ArrayList<>()).add(result);
+        entrant.costs.computeIfAbsent(load, any -> new ArrayList<>()).add(measured.costs());
+        entrant.disturbances.add(measured.disturbance());
+        entrant.packets = entrant.packets.plus(measured.packets());
+        entrant.fsyncs = entrant.fsyncs.plus(measured.fsyncs());
       }
-      return String.format(Locale.ROOT, " %s %,.0f", name, result.perSecond());
+      return String.format(
+          Locale.ROOT, " %s %,.0f (%s)", entrant.name, result.perSecond(), measured.disturbance());
     } catch (LoadFailedException e) {
-      note(name + ", " + load + ": a round could not be measured: " + e.getMessage());
-      return " " + name + " failed";
+      note(entrant.name + ", " + load + ": a round could not be measured: " + e.getMessage());
+      return " " + entrant.name + " failed";
     }
   }
 
-  private static <T> List<T> of(
-      Map<String, Map<LoadCase, List<T>>> all, String name, LoadCase load) {
-    return all.getOrDefault(name, Map.of()).computeIfAbsent(load, l -> new ArrayList<>());
-  }
-
   /** In the order in which the systems were given. */
-  List<SystemResult> results() {
+  List<SystemResult> results() throws InterruptedException {
     List<SystemResult> all = new ArrayList<>();
-    systems.forEach(
-        (name, system) -> {
-          List<CaseResult> results = new ArrayList<>();
-          rounds
-              .getOrDefault(name, Map.of())
-              .forEach((load, each) -> results.add(CaseResult.of(load, each)));
-          List<CaseCost> caseCosts = new ArrayList<>();
-          costs
-              .getOrDefault(name, Map.of())
-              .forEach((load, each) -> caseCosts.add(CaseCost.of(load, each)));
-          all.add(
-              new SystemResult(name, system.settings(), results, caseCosts, delays(name, system)));
-        });
+    for (Entrant entrant : entrants) {
+      List<CaseResult> results = new ArrayList<>();
+      entrant.rounds.forEach((load, each) -> results.add(CaseResult.of(load, each)));
+      List<CaseCost> costs = new ArrayList<>();
+      entrant.costs.forEach((load, each) -> costs.add(CaseCost.of(load, each)));
+      all.add(
+          new SystemResult(
+              entrant.name.toString(),
+              entrant.system.settings(),
+              results,
+              costs,
+              entrant.delays(),
+              entrant.warmUp,
+              compileSeconds(entrant),
+              entrant.disturbances));
+    }
     return all;
   }
 
-  private void note(String sentence) {
+  private @Nullable Double compileSeconds(Entrant entrant) throws InterruptedException {
+    try {
+      return entrant.system.replicaCompileSeconds();
+    } catch (LoadFailedException e) {
+      note(entrant.name + " does not tell its compile time: " + e.getMessage());
+      return null;
+    }
+  }
+
+  @Override
+  public void close() {
+    entrants.forEach(entrant -> entrant.system.close());
+  }
+
+  void note(String sentence) {
     if (!notes.contains(sentence)) {
       notes.add(sentence);
       say("%s", sentence);

@@ -46,11 +46,42 @@ final class CompareTable {
       for (Cost cost : Cost.values()) {
         line(table, "  " + cost.text(), report, system -> system.of(load, cost));
       }
+      firstMinute(table, report, load);
+      disturbances(table, report, load);
     }
     if (table.indexOf("!") >= 0) {
       table.append("! some requests ended with an error\n");
     }
     return table.toString();
+  }
+
+  private static void firstMinute(StringBuilder table, CompareReport report, LoadCase load) {
+    String name = "  " + report.firstName(load).orElse("");
+    line(table, name + ", a second", report, s -> s.first(load).map(RoundResult::perSecond));
+    line(table, name + ", us, median", report, s -> s.first(load).map(r -> r.latency().p50()));
+    line(table, name + ", us, 99 %", report, s -> s.first(load).map(r -> r.latency().p99()));
+  }
+
+  private static void disturbances(StringBuilder table, CompareReport report, LoadCase load) {
+    line(
+        table,
+        "  ms of compiling, worst round",
+        report,
+        s -> s.disturbances(load).stream().map(d -> 1e3 * d.compileSeconds()).max(Double::compare));
+    line(
+        table,
+        "  ms stolen, worst round",
+        report,
+        s -> s.disturbances(load).stream().map(d -> 1e3 * d.stealSeconds()).max(Double::compare));
+    line(
+        table,
+        "  disturbed rounds",
+        report,
+        s ->
+            s.disturbances(load).stream()
+                .filter(Disturbance::disturbed)
+                .map(d -> 1.0)
+                .reduce(Double::sum));
   }
 
   /**

@@ -4,6 +4,7 @@ package io.kvorum.bench.compare;
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
+import io.kvorum.bench.driver.RoundResult;
 import io.kvorum.bench.driver.Workload;
 import io.kvorum.bench.plot.Html;
 import io.kvorum.bench.plot.LineChart;
@@ -49,17 +50,15 @@ final class HtmlReport {
     line("<p>%s</p>", Html.escape(report.machine().toString()));
     line(
         "<p>%d replicas of each system on one machine, each in a process of its own (%s), asked at"
-            + " %s. %,d keys of 24 bytes, values of 100. %d rounds of %.1f s of each"
-            + " case in turns, after a warm-up of %.1f s; numbers are medians.</p>",
+            + " %s. %,d keys of 24 bytes, values of 100. %s</p>",
         report.replicas(),
         report.heap(),
         report.spread() ? "all replicas" : "the leader",
         report.keys(),
-        report.rounds(),
-        report.seconds(),
-        report.warmupSeconds());
+        Html.escape(report.method()));
     line("<p>");
     report.conditions().forEach(condition -> line("%s<br>", Html.escape(condition)));
+    report.warmth().forEach(warmth -> line("%s<br>", Html.escape(warmth)));
     line("</p>");
     rates();
     costs();
@@ -77,6 +76,13 @@ final class HtmlReport {
     table(
         measured(any -> true),
         (system, load) -> system.of(load).map(r -> cell(system, r)).orElse("-"));
+    List<LoadCase> first = measured(load -> report.firstName(load).isPresent());
+    if (!first.isEmpty()) {
+      line("<h3>The %s after a start</h3>", report.firstName(first.get(0)).orElseThrow());
+      table(
+          first,
+          (system, load) -> CompareTable.figure(system.first(load).map(RoundResult::perSecond)));
+    }
   }
 
   private void costs() {
@@ -118,11 +124,14 @@ final class HtmlReport {
   private String cell(SystemResult system, CaseResult result) {
     return String.format(
         Locale.ROOT,
-        "%s<br><small>%,.0f-%,.0f, x %s</small>",
+        "%s<br><small>%,.0f-%,.0f, x %s%s</small>",
         CompareTable.rate(result),
         result.lowest(),
         result.highest(),
-        CompareTable.ratio(report, system, result.load()));
+        CompareTable.ratio(report, system, result.load()),
+        system.disturbances(result.load()).stream().anyMatch(Disturbance::disturbed)
+            ? ", disturbed"
+            : "");
   }
 
   private void plots() {

@@ -4,7 +4,6 @@ package io.kvorum.bench.compare;
 import static java.util.stream.Collectors.joining;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.Json;
 import io.kvorum.bench.driver.Latency;
 import io.kvorum.bench.driver.LoadCase;
@@ -21,10 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
@@ -92,7 +88,7 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
     }
   }
 
-  /** The parts in which a system lacks a case that it offers. */
+  /** The parts in which a system lacks one of its cases. */
   List<PagePart> incomplete() {
     List<PagePart> parts = new ArrayList<>();
     if (!isComplete(standard, PagePart.STANDARD)) {
@@ -106,9 +102,8 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
 
   private static boolean isComplete(CompareReport report, PagePart part) {
     for (PeerSystem system : part.systems()) {
-      for (LoadCase load : part.cases()) {
-        boolean offered = system != PeerSystem.RATIS || load.workload() == Workload.PUT;
-        if (offered && find(report, system).flatMap(each -> each.of(load)).isEmpty()) {
+      for (LoadCase load : part.cases().of(system)) {
+        if (report.of(system).flatMap(each -> each.of(load)).isEmpty()) {
           return false;
         }
       }
@@ -146,8 +141,8 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
   }
 
   private String standardCase() {
-    Table rates = new Table("a second", standard, PagePart.STANDARD);
-    Table latencies = new Table("ms since due", standard, PagePart.STANDARD);
+    PageTable rates = new PageTable("a second", standard, PagePart.STANDARD);
+    PageTable latencies = new PageTable("ms since due", standard, PagePart.STANDARD);
     for (LoadCase load : standard.cases()) {
       if (load.hasRate()) {
         latencies.latencies(load);
@@ -163,26 +158,36 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
             MEDIAN_PLOT, TAIL_PLOT),
         latencies.text(),
         rates.text(),
+        warmth(standard, PagePart.STANDARD),
         "The delays that the systems had:",
         list(standard.systems().stream().map(each -> each.system() + ": " + each.delays())),
         notes(standard));
   }
 
   private String withoutDelays() {
-    Table rates = new Table("a second", loopback, PagePart.LOOPBACK);
-    Table costs = new Table("cost of a put", loopback, PagePart.LOOPBACK);
+    PageTable rates = new PageTable("a second", loopback, PagePart.LOOPBACK);
+    PageTable costs = new PageTable("cost of a call", loopback, PagePart.LOOPBACK);
     for (LoadCase load : loopback.cases()) {
       rates.throughput(load);
       if (load.workload() == Workload.PUT) {
-        Stream.of(Cost.LEADER_PROCESSOR, Cost.FOLLOWER_PROCESSOR, Cost.LEADER_ALLOCATED, Cost.DISK)
-            .forEach(cost -> costs.cost(load, cost));
+        costs.cost(load, Cost.LEADER_PROCESSOR);
+        costs.cost(load, Cost.FOLLOWER_PROCESSOR);
+        costs.cost(load, Cost.DISK);
+      } else if (load.workload() == Workload.GET) {
+        costs.cost(load, Cost.LEADER_PROCESSOR);
       }
     }
-    return String.join("\n\n", method(loopback), rates.text(), costs.text(), notes(loopback));
+    return String.join(
+        "\n\n",
+        method(loopback),
+        rates.text(),
+        costs.text(),
+        warmth(loopback, PagePart.LOOPBACK),
+        notes(loopback));
   }
 
   private String quote() {
-    Table table = new Table("", standard, PagePart.STANDARD);
+    PageTable table = new PageTable("", standard, PagePart.STANDARD);
     table.latencies(QUOTED_RATE, " in ms");
     standard.cases().stream().filter(load -> !load.hasRate()).forEach(table::perSecond);
     return format(
@@ -196,13 +201,12 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
 
   private static String method(CompareReport report) {
     return format(
-        "%,d keys, callers at %s. Medians of %d rounds of %.0f s, after a warm-up of %.0f s for"
-            + " each system and case.",
-        report.keys(),
-        report.spread() ? "all replicas" : "the leader",
-        report.rounds(),
-        report.seconds(),
-        report.warmupSeconds());
+        "%,d keys, callers at %s. %s",
+        report.keys(), report.spread() ? "all replicas" : "the leader", report.method());
+  }
+
+  private static String warmth(CompareReport report, PagePart part) {
+    return PageTable.warmth(report, part).text();
   }
 
   private static String notes(CompareReport report) {
@@ -219,10 +223,16 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
             .filter(load -> load.hasRate() && load.workload() == Workload.PUT)
             .toList();
     List<Series> lines = new ArrayList<>();
-    for (SystemResult system : standard.systems()) {
+    for (PeerSystem column : PageTable.columns(standard, PagePart.STANDARD)) {
+      SystemResult system = standard.of(column).orElse(null);
+      if (system == null) {
+        continue;
+      }
       List<Double> millis =
           loads.stream()
-              .map(load -> system.of(load).map(r -> millis(r, percentile)).orElse(Double.NaN))
+              .map(
+                  load ->
+                      system.of(load).map(r -> PageTable.millis(r, percentile)).orElse(Double.NaN))
               .toList();
       lines.add(new Series(system.system(), millis, COLOURS.get(lines.size() % COLOURS.size())));
     }
@@ -262,109 +272,7 @@ record Page(Set<String> commits, CompareReport standard, CompareReport loopback,
     throw new BenchmarkFailedException("apply.json has no result of " + method + " " + mode, null);
   }
 
-  private static Optional<SystemResult> find(CompareReport report, PeerSystem system) {
-    return report.systems().stream().filter(s -> s.system().equals(system.toString())).findFirst();
-  }
-
-  private static double millis(CaseResult result, ToDoubleFunction<Latency> percentile) {
-    return percentile.applyAsDouble(result.latency()) / 1e3;
-  }
-
   private static String format(String format, Object... arguments) {
     return String.format(Locale.ROOT, format, arguments);
-  }
-
-  /**
-   * A column for each system. Each figure is followed by the ratio by which the first system is
-   * better.
-   */
-  private static final class Table {
-
-    private final CompareReport report;
-    private final List<PeerSystem> systems;
-    private final List<String> lines = new ArrayList<>();
-    private final Set<String> legend = new LinkedHashSet<>();
-
-    Table(String corner, CompareReport report, PagePart part) {
-      this.report = report;
-      this.systems = part.systems();
-      line(corner, systems.stream().map(String::valueOf).toList());
-      lines.add("|---".repeat(systems.size() + 1) + "|");
-    }
-
-    void perSecond(LoadCase load) {
-      row(load + ", a second", load, true, system -> system.of(load).map(CaseResult::perSecond));
-    }
-
-    /** With the spread of its rounds. */
-    void throughput(LoadCase load) {
-      row(load.toString(), load, true, system -> system.of(load).map(CaseResult::perSecond));
-      line(
-          "- slowest to fastest round",
-          systems.stream()
-              .map(system -> result(system, load))
-              .map(r -> r.map(it -> format("%,.0f-%,.0f", it.lowest(), it.highest())).orElse("-"))
-              .toList());
-    }
-
-    void latencies(LoadCase load) {
-      latencies(load, "");
-    }
-
-    void latencies(LoadCase load, String unit) {
-      row(load + ", median" + unit, load, false, s -> s.of(load).map(r -> millis(r, Latency::p50)));
-      row(load + ", 99 %" + unit, load, false, s -> s.of(load).map(r -> millis(r, Latency::p99)));
-    }
-
-    void cost(LoadCase load, Cost cost) {
-      row(load.inFlight() + " in flight, " + cost.text(), load, false, s -> s.of(load, cost));
-    }
-
-    private void row(
-        String name,
-        LoadCase load,
-        boolean moreIsBetter,
-        Function<SystemResult, Optional<Double>> figure) {
-      Optional<Double> first = find(report, systems.get(0)).flatMap(figure).filter(v -> v > 0);
-      List<String> cells = new ArrayList<>();
-      for (PeerSystem system : systems) {
-        Optional<Double> value = find(report, system).flatMap(figure);
-        String cell = CompareTable.figure(value);
-        if (!cells.isEmpty() && first.isPresent() && value.isPresent() && value.get() > 0) {
-          double ratio = first.get() / value.get();
-          cell += format(" (%.2f)", moreIsBetter ? ratio : 1 / ratio);
-        }
-        cells.add(cell + marks(system, load));
-      }
-      line(name, cells);
-    }
-
-    private String marks(PeerSystem system, LoadCase load) {
-      // A sender that wakes late leaves a few calls unsent, however fast the system is.
-      Predicate<CaseResult> behind =
-          r -> r.rounds().stream().anyMatch(one -> one.unsent() > one.operations() / 100);
-      String marks = "";
-      if (result(system, load).filter(behind).isPresent()) {
-        legend.add("`+`: over 1 % of the calls of a round were never sent.");
-        marks += " +";
-      }
-      if (result(system, load).filter(r -> r.errors() > 0).isPresent()) {
-        legend.add("`!`: some calls failed.");
-        marks += " !";
-      }
-      return marks;
-    }
-
-    private Optional<CaseResult> result(PeerSystem system, LoadCase load) {
-      return find(report, system).flatMap(each -> each.of(load));
-    }
-
-    private void line(String name, List<String> cells) {
-      lines.add("| " + name + " | " + String.join(" | ", cells) + " |");
-    }
-
-    String text() {
-      return (String.join("\n", lines) + "\n\n" + String.join(" ", legend)).strip();
-    }
   }
 }

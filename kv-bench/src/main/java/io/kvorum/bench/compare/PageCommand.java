@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
+import io.kvorum.bench.jmh.EarlierRelease;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
@@ -26,12 +28,17 @@ import picocli.CommandLine.ParameterException;
     mixinStandardHelpOptions = true,
     description = {
       "Measures all figures of docs/benchmarks.md, and writes them into that page and the README."
-          + " Takes about 25 minutes; needs git, etcd on the PATH, and what compare --standard"
+          + " Takes about 45 minutes; needs git, etcd on the PATH, and what compare --standard"
           + " needs. Each part keeps its results in a folder, so that one can be repeated."
+          + " --earlier adds a column to the part loopback."
     })
 public final class PageCommand extends BenchCommand implements Callable<Integer> {
 
   private static final int GIT_SECONDS = 60;
+  private static final int MOST_ROUNDS = 100;
+  private static final int MOST_SECONDS = 3_600;
+
+  @Mixin private EarlierRelease earlier = new EarlierRelease();
 
   @Option(
       names = "--parts",
@@ -40,6 +47,29 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       description =
           "Measure only these, of: ${COMPLETION-CANDIDATES}. The others keep their saved results.")
   private List<PagePart> parts = List.of();
+
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      defaultValue = "3",
+      description = "Rounds of each case of a comparison. Default: ${DEFAULT-VALUE}.")
+  private int rounds;
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "S",
+      defaultValue = "30",
+      description =
+          "Length of a round of puts under full load; other rounds take a third of it. Default:"
+              + " ${DEFAULT-VALUE}.")
+  private int seconds;
+
+  @Option(
+      names = "--warmup-limit",
+      paramLabel = "S",
+      defaultValue = "300",
+      description = "The longest warm-up of a system. Default: ${DEFAULT-VALUE}.")
+  private int warmupLimit;
 
   @Option(names = "--saved", description = "Measure nothing: write the pages from saved results.")
   private boolean saved;
@@ -65,6 +95,11 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
       throw new ParameterException(
           spec().commandLine(), "--saved measures nothing, so it takes no --parts");
     }
+    // Checked here, because a part begins by discarding its saved results.
+    check("--rounds", rounds, 1, MOST_ROUNDS);
+    check("--seconds", seconds, 1, MOST_SECONDS);
+    check("--warmup-limit", warmupLimit, 1, MOST_SECONDS);
+    earlier.check(spec());
     String tree = System.getProperty(PeerClassPath.ROOT_PROPERTY);
     if (tree == null) {
       throw new BenchmarkFailedException("run it by the kv script of a source tree", null);
@@ -93,7 +128,7 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
 
   /** A part that fails does not keep the later parts from being measured. */
   private void measure(List<PagePart> wanted, Path root, Path results) throws Exception {
-    wanted.stream().flatMap(part -> part.systems().stream()).forEach(PageCommand::checkAvailable);
+    wanted.stream().flatMap(part -> part.systems().stream()).forEach(this::checkAvailable);
     String commit = commit(root);
     List<PagePart> failed = new ArrayList<>();
     for (PagePart part : wanted) {
@@ -114,22 +149,32 @@ public final class PageCommand extends BenchCommand implements Callable<Integer>
     }
   }
 
-  private static void checkAvailable(PeerSystem system) {
+  private void checkAvailable(PeerSystem system) {
     try {
-      PeerClassPath.of(system);
+      PeerClassPath.of(system, earlier);
     } catch (LoadFailedException e) {
       throw new BenchmarkFailedException(system + " cannot run here: " + e.getMessage(), e);
     }
   }
 
-  private void run(PagePart part, Path folder) throws Exception {
-    List<String> options = new ArrayList<>(part.options(trial));
+  /** The options of the part's command. */
+  List<String> options(PagePart part, Path folder) {
+    List<String> lengths =
+        List.of("--rounds=" + rounds, "--seconds=" + seconds, "--warmup-limit=" + warmupLimit);
+    List<String> options = new ArrayList<>(part.options(trial, lengths));
     options.addAll(List.of("--out=" + folder, "--dir=" + folder));
+    if (part == PagePart.LOOPBACK) {
+      earlier.folder().ifPresent(jars -> options.add("--earlier=" + jars));
+    }
+    return options;
+  }
+
+  private void run(PagePart part, Path folder) throws Exception {
     Callable<Integer> command = part.command();
     new CommandLine(command)
         .setOut(spec().commandLine().getOut())
         .setErr(spec().commandLine().getErr())
-        .parseArgs(options.toArray(String[]::new));
+        .parseArgs(options(part, folder).toArray(String[]::new));
     command.call();
   }
 

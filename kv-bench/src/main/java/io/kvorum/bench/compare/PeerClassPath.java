@@ -2,6 +2,7 @@
 package io.kvorum.bench.compare;
 
 import io.kvorum.bench.driver.LoadFailedException;
+import io.kvorum.bench.jmh.EarlierRelease;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,12 @@ final class PeerClassPath {
    *
    * @throws LoadFailedException if the system cannot run here, with the reason
    */
-  static String of(PeerSystem system) {
+  static String of(PeerSystem system, EarlierRelease earlier) {
+    if (system == PeerSystem.KVORUM_EARLIER) {
+      return earlier
+          .classPath()
+          .orElseThrow(() -> new LoadFailedException("name its jars with --earlier", null));
+    }
     String program = system.program();
     if (program != null && !isOnPath(program)) {
       throw new LoadFailedException("there is no program " + program + " on the PATH", null);

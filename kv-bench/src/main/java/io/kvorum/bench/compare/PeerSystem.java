@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import io.kvorum.bench.peer.kvorum.KvorumEarlier;
 import io.kvorum.bench.peer.kvorum.KvorumGroups;
 import io.kvorum.bench.peer.kvorum.KvorumNosync;
 import io.kvorum.bench.peer.kvorum.KvorumNowal;
 import io.kvorum.bench.peer.kvorum.KvorumSync;
+import io.kvorum.bench.peer.kvorum.KvorumTls;
+import io.kvorum.bench.peer.kvorum.KvorumWithClient;
 import io.kvorum.bench.peer.ratis.EmptyRatis;
 import io.kvorum.bench.peer.rocks.RawRocks;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +22,10 @@ enum PeerSystem {
   ROCKSDB("rocksdb", null, RawRocks.class.getName(), null),
   RHEAKV("rheakv", "rheakv", "io.kvorum.bench.peer.rheakv.RheaKv", null),
   JGROUPS_RAFT("jgroups-raft", "jgroups-raft", "io.kvorum.bench.peer.jgroups.JgroupsRaft", null),
-  ETCD("etcd", "etcd", "io.kvorum.bench.peer.etcd.Etcd", "etcd");
+  ETCD("etcd", "etcd", "io.kvorum.bench.peer.etcd.Etcd", "etcd"),
+  KVORUM_TLS("kvorum-tls", null, KvorumTls.class.getName(), null),
+  KVORUM_CLIENT("kvorum-client", null, KvorumWithClient.class.getName(), null),
+  KVORUM_EARLIER("kvorum-earlier", null, KvorumEarlier.class.getName(), null);
 
   private final String text;
   private final @Nullable String module;
@@ -49,6 +55,16 @@ enum PeerSystem {
   /** The program that must be on the PATH; null when the system needs none. */
   @Nullable String program() {
     return program;
+  }
+
+  /** Whether the system is measured when none is named. */
+  boolean isDefault() {
+    return this != KVORUM_TLS && this != KVORUM_CLIENT && this != KVORUM_EARLIER;
+  }
+
+  /** Whether all calls come from one more process, which is no replica. */
+  boolean hasClient() {
+    return this == KVORUM_CLIENT;
   }
 
   /** Whether the system has more than one replica. */

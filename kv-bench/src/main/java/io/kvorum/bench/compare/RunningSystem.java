@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.compare;
 
+import static io.kvorum.bench.peer.PeerProcess.usage;
+
 import io.kvorum.bench.delay.DelayedHosts;
 import io.kvorum.bench.delay.Held;
 import io.kvorum.bench.driver.LoadCase;
@@ -10,20 +12,23 @@ import io.kvorum.bench.driver.SharedRound;
 import io.kvorum.bench.peer.PeerProcess;
 import io.kvorum.bench.peer.Probed;
 import io.kvorum.bench.peer.Usage;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** The replicas of one system, a process each. Used by one thread. */
+/** The replicas of one system and its client, if any, a process each. Used by one thread. */
 final class RunningSystem implements AutoCloseable {
 
   private static final long LEADER_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long POLL_MILLIS = 20;
 
   private final PeerSystem system;
+  private final List<PeerProcess> processes;
   private final List<PeerProcess> replicas;
   private final DelayedHosts hosts;
   private final boolean spread;
@@ -32,19 +37,20 @@ final class RunningSystem implements AutoCloseable {
   /**
    * Waits until all replicas are up, writes the keys, and checks the delays.
    *
-   * @param replicas just started; ended when this fails
+   * @param processes just started, the client last; ended when this fails
    * @param hosts of the replicas; closed with them
    * @param spread whether callers are distributed over all replicas, if the workload names none
    */
-  RunningSystem(PeerSystem system, List<PeerProcess> replicas, DelayedHosts hosts, boolean spread)
+  RunningSystem(PeerSystem system, List<PeerProcess> processes, DelayedHosts hosts, boolean spread)
       throws InterruptedException {
     this.system = system;
     this.hosts = hosts;
     this.spread = spread;
-    this.replicas = List.copyOf(replicas);
+    this.processes = List.copyOf(processes);
+    this.replicas = this.processes.subList(0, processes.size() - (system.hasClient() ? 1 : 0));
     try {
-      for (PeerProcess replica : replicas) {
-        replica.awaitReady();
+      for (PeerProcess process : processes) {
+        process.awaitReady();
       }
       PeerProcess leader = awaitLeader();
       Held packetsBefore = hosts.packets();
@@ -52,8 +58,8 @@ final class RunningSystem implements AutoCloseable {
       leader.load();
       Held packets = hosts.packets().since(packetsBefore);
       Held fsyncs = hosts.fsyncs().since(fsyncsBefore); // before the probes add their own
-      for (int i = 0; i < replicas.size(); i++) {
-        probed.add(replicas.get(i).probe(replicas.get((i + 1) % replicas.size())));
+      for (int i = 0; i < processes.size(); i++) {
+        probed.add(processes.get(i).probe(processes.get((i + 1) % processes.size())));
       }
       Optional<String> escape = delays(packets, fsyncs).escape();
       if (escape.isPresent()) {
@@ -66,12 +72,13 @@ final class RunningSystem implements AutoCloseable {
   }
 
   boolean isAlive() {
-    return replicas.stream().allMatch(PeerProcess::isAlive);
+    return processes.stream().allMatch(PeerProcess::isAlive);
   }
 
   boolean offers(LoadCase load) {
     return replicas.get(0).workloads().contains(load.workload())
-        && (replicas.size() > 1 || !load.workload().isAtFollower());
+        && (replicas.size() > 1 || !load.workload().isAtFollower())
+        && (!system.hasClient() || load.workload().isForAnyReplica());
   }
 
   /** Whether the case needs callers at followers, and the followers would refuse them. */
@@ -80,7 +87,8 @@ final class RunningSystem implements AutoCloseable {
   }
 
   private boolean isSpread(LoadCase load) {
-    return load.workload().isAtAllReplicas() || (spread && load.workload().isForAnyReplica());
+    return !system.hasClient()
+        && (load.workload().isAtAllReplicas() || (spread && load.workload().isForAnyReplica()));
   }
 
   /** The delays of this system, with the packets and fsyncs of some rounds. */
@@ -89,13 +97,35 @@ final class RunningSystem implements AutoCloseable {
   }
 
   Map<String, String> settings() {
-    return replicas.get(0).settings();
+    Map<String, String> settings = new LinkedHashMap<>(replicas.get(0).settings());
+    if (system.hasClient()) {
+      settings.putAll(client().settings());
+    }
+    return settings;
+  }
+
+  private PeerProcess client() {
+    return processes.get(replicas.size());
+  }
+
+  /** The compile time of each process since its start. */
+  List<Double> compileSeconds() throws InterruptedException {
+    return compileSeconds(usage(processes));
+  }
+
+  private static List<Double> compileSeconds(List<Usage> usage) {
+    return usage.stream().map(each -> each.compilerMicros() / 1e6).toList();
+  }
+
+  /** The compile time of a replica since its start: the mean of all. */
+  double replicaCompileSeconds() throws InterruptedException {
+    return usage(replicas).stream().mapToLong(Usage::compilerMicros).average().orElseThrow() / 1e6;
   }
 
   /**
    * Runs one round at the replicas that the workload names, and measures the cost to the processes.
    */
-  Measured round(LoadCase load, double seconds) throws InterruptedException {
+  Measured round(LoadCase load, double seconds) throws IOException, InterruptedException {
     PeerProcess leader = awaitLeader();
     List<PeerProcess> followers = new ArrayList<>(replicas);
     followers.remove(leader);
@@ -103,29 +133,33 @@ final class RunningSystem implements AutoCloseable {
       followers = followers.subList(0, 1); // the others have next to nothing to do
     }
     PeerProcess asked = load.workload().isAtFollower() ? followers.get(0) : leader;
-    List<Usage> leaderBefore = usage(List.of(leader));
-    List<Usage> followersBefore = usage(followers);
+    long begin = System.nanoTime();
+    double stealBefore = StealMeter.seconds();
+    List<Usage> before = usage(processes);
     Held packetsBefore = hosts.packets();
     Held fsyncsBefore = hosts.fsyncs();
     RoundResult result =
         isSpread(load)
             ? atAll(leader, followers, load, seconds)
-            : asked.part(load, seconds, 0).result();
+            : (system.hasClient() ? client() : asked).part(load, seconds, 0).result();
     Held packets = hosts.packets().since(packetsBefore);
     Held fsyncs = hosts.fsyncs().since(fsyncsBefore);
-    List<Usage> leaderAfter = usage(List.of(leader));
-    List<Usage> followersAfter = usage(followers);
+    List<Usage> after = usage(processes);
+    Disturbance disturbance =
+        new Disturbance(
+            load,
+            (System.nanoTime() - begin) / 1e9,
+            WarmUp.most(compileSeconds(before), compileSeconds(after)),
+            StealMeter.seconds() - stealBefore);
     Map<Cost, Double> costs = new EnumMap<>(Cost.class);
     for (Cost cost : Cost.values()) {
-      double used =
-          cost.isOfLeader()
-              ? cost.between(leaderBefore, leaderAfter)
-              : cost.between(followersBefore, followersAfter);
+      List<PeerProcess> payers = cost.isOfLeader() ? List.of(leader) : followers;
+      double used = cost.between(of(payers, before), of(payers, after));
       if (Double.isFinite(used / result.operations())) {
         costs.put(cost, used / result.operations());
       }
     }
-    return new Measured(result, costs, packets, fsyncs);
+    return new Measured(result, costs, packets, fsyncs, disturbance);
   }
 
   private static RoundResult atAll(
@@ -138,14 +172,15 @@ final class RunningSystem implements AutoCloseable {
   }
 
   /** The result of a round, the cost of one operation, and the delayed packets and fsyncs. */
-  record Measured(RoundResult result, Map<Cost, Double> costs, Held packets, Held fsyncs) {}
+  record Measured(
+      RoundResult result,
+      Map<Cost, Double> costs,
+      Held packets,
+      Held fsyncs,
+      Disturbance disturbance) {}
 
-  private static List<Usage> usage(List<PeerProcess> of) throws InterruptedException {
-    List<Usage> all = new ArrayList<>();
-    for (PeerProcess each : of) {
-      all.add(each.usage());
-    }
-    return all;
+  private List<Usage> of(List<PeerProcess> some, List<Usage> ofAll) {
+    return some.stream().map(each -> ofAll.get(processes.indexOf(each))).toList();
   }
 
   private PeerProcess awaitLeader() throws InterruptedException {
@@ -163,6 +198,9 @@ final class RunningSystem implements AutoCloseable {
 
   @Override
   public void close() {
+    if (system.hasClient()) {
+      client().close(); // it ends its lease at the replicas
+    }
     replicas.parallelStream().forEach(PeerProcess::close);
     hosts.close();
   }

@@ -3,10 +3,14 @@ package io.kvorum.bench.compare;
 
 import io.kvorum.bench.driver.CaseResult;
 import io.kvorum.bench.driver.LoadCase;
+import io.kvorum.bench.driver.RoundResult;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The results of one system.
@@ -16,13 +20,44 @@ import java.util.stream.Stream;
  *     measured
  * @param costs of the same cases
  * @param delays that the system really had
+ * @param warmUp null if it had a fixed length, or failed
+ * @param compileSeconds of a replica, from its start to the end of the run; null if one has ended
+ * @param disturbances of each round
  */
 record SystemResult(
     String system,
     Map<String, String> settings,
     List<CaseResult> results,
     List<CaseCost> costs,
-    MeasuredDelays delays) {
+    MeasuredDelays delays,
+    @Nullable WarmUp warmUp,
+    @Nullable Double compileSeconds,
+    List<Disturbance> disturbances) {
+
+  SystemResult {
+    disturbances = Objects.requireNonNullElse(disturbances, List.of()); // older results have none
+  }
+
+  /** The first minute, if it had this load. */
+  Optional<RoundResult> first(LoadCase load) {
+    return Optional.ofNullable(warmUp).filter(it -> it.firstLoad().equals(load)).map(WarmUp::first);
+  }
+
+  List<Disturbance> disturbances(LoadCase load) {
+    return disturbances.stream().filter(round -> round.load().equals(load)).toList();
+  }
+
+  /** Its warm-up, compile time and disturbed rounds, in one line. */
+  String warmth() {
+    return (warmUp == null ? "" : warmUp + "; ")
+        + (compileSeconds == null
+            ? ""
+            : String.format(Locale.ROOT, "a replica compiled for %.1f s in all; ", compileSeconds))
+        + disturbances.stream().filter(Disturbance::disturbed).count()
+        + " of "
+        + disturbances.size()
+        + " rounds were disturbed";
+  }
 
   Optional<CaseResult> of(LoadCase load) {
     return results.stream().filter(result -> result.load().equals(load)).findFirst();

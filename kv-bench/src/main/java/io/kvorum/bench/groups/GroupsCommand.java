@@ -8,6 +8,7 @@ import io.kvorum.bench.driver.LoadFailedException;
 import io.kvorum.bench.driver.Machine;
 import io.kvorum.bench.jmh.BenchCommand;
 import io.kvorum.bench.jmh.BenchmarkFailedException;
+import io.kvorum.bench.jmh.EarlierRelease;
 import io.kvorum.bench.jmh.Folders;
 import io.kvorum.bench.jmh.RunFolders;
 import java.io.IOException;
@@ -29,25 +30,29 @@ import picocli.CommandLine.ParameterException;
     mixinStandardHelpOptions = true,
     description = {
       "Measures a store over several groups: transactions over two groups beside those in one, a hot pair of keys,"
-          + " reads with few and many groups, and puts with three and six nodes. Leaves JSON in a folder."
+          + " reads with few and many groups, puts with three and six nodes, and the threads and processor"
+          + " time of idle groups, which --earlier compares with a release. Leaves JSON in a folder."
     })
 public final class GroupsCommand extends BenchCommand implements Callable<Integer> {
 
-  private static final List<String> PARTS = List.of("transactions", "reads", "puts");
+  private static final List<String> PARTS = List.of("transactions", "reads", "puts", "idle");
   private static final int FEW_GROUPS = 4;
   private static final int MOST_GROUPS = 100;
   private static final int MOST_CALLERS = 1_000;
   private static final int MOST_ROUNDS = 100;
   private static final int MOST_MILLIS = 60_000;
   private static final int MOST_PUTS = 100_000;
+  private static final int MOST_SECONDS = 3_600;
 
   @Mixin private RunFolders folders = new RunFolders();
+
+  @Mixin private EarlierRelease earlier = new EarlierRelease();
 
   @Option(
       names = "--only",
       paramLabel = "PART",
       split = ",",
-      description = "Some of transactions, reads and puts. Default: all.")
+      description = "Some of transactions, reads, puts and idle. Default: all.")
   private List<String> parts = new ArrayList<>(PARTS);
 
   @Option(
@@ -92,6 +97,22 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
       description = "Length of a round before the first. Default: ${DEFAULT-VALUE}.")
   private int warmupMillis;
 
+  @Option(
+      names = "--idle-groups",
+      paramLabel = "N",
+      defaultValue = "50",
+      description = "Groups of the larger idle cluster. Default: ${DEFAULT-VALUE}.")
+  private int idleGroups;
+
+  @Option(
+      names = "--idle-seconds",
+      paramLabel = "S",
+      defaultValue = "70",
+      description =
+          "Threads are counted after this time, processor time in its second half."
+              + " Default: ${DEFAULT-VALUE}, so that pools have ended their spare threads.")
+  private int idleSeconds;
+
   @Override
   public Integer call() {
     check("--callers", callers, 1, MOST_CALLERS);
@@ -100,6 +121,9 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
     check("--rounds", rounds, 1, MOST_ROUNDS);
     check("--round-millis", roundMillis, 1, MOST_MILLIS);
     check("--warmup-millis", warmupMillis, 0, MOST_MILLIS);
+    check("--idle-groups", idleGroups, 2, MOST_GROUPS);
+    check("--idle-seconds", idleSeconds, 1, MOST_SECONDS);
+    earlier.check(spec());
     if (!PARTS.containsAll(parts)) {
       throw new ParameterException(
           spec().commandLine(),
@@ -142,6 +166,15 @@ public final class GroupsCommand extends BenchCommand implements Callable<Intege
     }
     if (parts.contains("puts")) {
       tell(report, "puts", PutCost.measure(folder, results, puts, schedule));
+    }
+    if (parts.contains("idle")) {
+      List<String> classPaths = new ArrayList<>(List.of(System.getProperty("java.class.path")));
+      earlier.classPath().ifPresent(classPaths::add);
+      List<IdleCost> costs = IdleCost.measure(classPaths, idleGroups, idleSeconds, folder, results);
+      tell(report, "idle", costs.get(0));
+      if (costs.size() > 1) {
+        tell(report, "idleEarlier", costs.get(1));
+      }
     }
   }
 }

@@ -32,17 +32,9 @@ record PutCost(int perGroup, Busiest three, Busiest six) {
   private static final int KEYS = 60_000;
   private static final int IN_FLIGHT = 16; // of a node
 
-  /* With the quick compiler alone the processes are warm in seconds. Its threads must last to be left out. */
+  /* With the quick compiler alone the processes are warm in seconds. */
   private static final List<String> JVM =
-      List.of(
-          "-Xmx512m",
-          "-XX:TieredStopAtLevel=1",
-          "-XX:-UseDynamicNumberOfCompilerThreads",
-          "-Dlogback.configurationFile=io/kvorum/bench/peer/logback.xml",
-          "-Xlog:disable",
-          "-Xlog:all=warning:stderr",
-          "-cp",
-          System.getProperty("java.class.path"));
+      List.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"));
 
   /**
    * One cluster.

@@ -4,7 +4,7 @@
  * control of the same run.
  *
  * <p>Transactions and reads run on three nodes in this JVM, with a thread for each caller and
- * callers on all nodes. The processor time of a node needs a process for each node.
+ * callers on all nodes. The processor time and the threads of a node need a process for each node.
  */
 @NullMarked
 package io.kvorum.bench.groups;

@@ -79,7 +79,8 @@ public final class LoadOptions {
       names = "--warmup",
       paramLabel = "S",
       defaultValue = "3",
-      description = "Length of a round of each case before the first one. Default: 3.")
+      description =
+          "Length of a round of each case before the first one. Default: 3, but see --warmup-limit in compare.")
   private double warmup;
 
   @Option(

@@ -30,6 +30,14 @@ public final class PeerProcess implements AutoCloseable {
   private static final int ROUND_SECONDS = 120;
   private static final int END_SECONDS = 20;
 
+  /** For every process. Its standard output carries the answers, so warnings go to stderr. */
+  private static final List<String> JVM =
+      List.of(
+          "-XX:-UseDynamicNumberOfCompilerThreads", // a thread that has ended reports no time
+          "-Dlogback.configurationFile=io/kvorum/bench/peer/logback.xml",
+          "-Xlog:disable",
+          "-Xlog:all=warning:stderr");
+
   private final Process process;
   private final BufferedReader answers;
   private final PrintWriter questions;
@@ -53,6 +61,7 @@ public final class PeerProcess implements AutoCloseable {
       PeerStart start, List<String> prefix, List<String> jvmOptions, Path log) {
     List<String> command = new ArrayList<>(prefix);
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(JVM);
     command.addAll(jvmOptions);
     command.add(PeerMain.class.getName());
     command.add(Json.line(start));
@@ -90,6 +99,15 @@ public final class PeerProcess implements AutoCloseable {
   /** The resources that the process's replica has used so far. */
   public Usage usage() throws InterruptedException {
     return state(false, STATE_SECONDS).usage();
+  }
+
+  /** The usage of each of these processes. */
+  public static List<Usage> usage(List<PeerProcess> processes) throws InterruptedException {
+    List<Usage> all = new ArrayList<>();
+    for (PeerProcess each : processes) {
+      all.add(each.usage());
+    }
+    return all;
   }
 
   /** Writes all keys through its replica. */

@@ -8,7 +8,7 @@ import java.util.List;
  * chosen.
  *
  * @param self the number of this replica, from 0: its place in the lists
- * @param hosts the IP address of each replica
+ * @param hosts the IP address of each replica, then that of a client if the system has one
  * @param ports where the replicas listen for each other
  * @param clientPorts a second port for each, on its host's loopback, for a system whose clients
  *     need one

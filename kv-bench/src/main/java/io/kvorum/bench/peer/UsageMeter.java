@@ -39,8 +39,17 @@ final class UsageMeter {
   private long allocated;
 
   Usage read() throws IOException {
-    long processor = processorMicros() - compilerMicros(OWN_THREADS);
-    return new Usage(processor, allocatedBytes(), sentBytes());
+    long compilers = compilerMicros(OWN_THREADS);
+    long processor = processorMicros() - compilers;
+    int javaThreads = ManagementFactory.getThreadMXBean().getThreadCount();
+    String[] allThreads = OWN_THREADS.toFile().list();
+    return new Usage(
+        processor,
+        compilers,
+        allocatedBytes(),
+        sentBytes(),
+        javaThreads,
+        allThreads == null ? 0 : allThreads.length);
   }
 
   private static Stream<ProcessHandle> processes() {

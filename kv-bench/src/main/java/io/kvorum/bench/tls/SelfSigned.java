@@ -9,18 +9,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A certificate for the loopback address that trusts only itself, made by keytool. */
-final class SelfSigned {
+/** A certificate that trusts only itself, made by keytool. */
+public final class SelfSigned {
 
   private static final String PASSWORD = "changeit"; // of a file that lives as long as the run
 
+  private static final String FILE = "keys.p12";
+
   private SelfSigned() {}
 
-  static TlsOptions make(Path folder) throws IOException, InterruptedException {
-    Path file = folder.resolve("keys.p12");
+  /** Leaves one certificate for all these IP addresses in the folder. */
+  public static void write(Path folder, List<String> addresses)
+      throws IOException, InterruptedException {
+    Path file = folder.resolve(FILE);
     Process keytool =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
@@ -30,7 +35,7 @@ final class SelfSigned {
                 "-dname",
                 "CN=kv bench",
                 "-ext",
-                "san=ip:127.0.0.1",
+                "san=ip:" + String.join(",ip:", addresses),
                 "-keyalg",
                 "EC",
                 "-groupname",
@@ -48,7 +53,11 @@ final class SelfSigned {
       String output = Files.readString(folder.resolve("keytool.txt")).strip();
       throw new BenchmarkFailedException("keytool made no certificate: " + output, null);
     }
-    try (InputStream in = Files.newInputStream(file)) {
+  }
+
+  /** The options with the certificate that {@link #write} has left in the folder. */
+  public static TlsOptions read(Path folder) throws IOException {
+    try (InputStream in = Files.newInputStream(folder.resolve(FILE))) {
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(in, PASSWORD.toCharArray());
       KeyManagerFactory keys =

@@ -19,6 +19,7 @@ import io.kvorum.raft.TlsOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -58,7 +59,8 @@ public final class TlsCommand extends BenchCommand implements Callable<Integer> 
 
   private void measure(Path folder) throws IOException, InterruptedException {
     Machine machine = Machine.here(FsyncProbe.medianMicros(folder));
-    TlsOptions tls = SelfSigned.make(folder);
+    SelfSigned.write(folder, List.of("127.0.0.1"));
+    TlsOptions tls = SelfSigned.read(folder);
     try (KvorumTarget plain =
             KvorumTarget.start(folder.resolve("plain"), REPLICAS, SyncMode.SYNC, b -> {});
         KvorumTarget encrypted =

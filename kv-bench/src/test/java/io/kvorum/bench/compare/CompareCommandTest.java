@@ -14,6 +14,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,13 +37,16 @@ final class CompareCommandTest {
       value = {
         "--systems=kvorum,nobody | expected one of",
         "--rounds=0 | --rounds is 0, allowed are 1 to 100",
+        "--warmup-limit=0 | --warmup-limit is 0, allowed are 1 to 3600",
+        "--warmup=1 --warmup-limit=9 | --warmup is a fixed time",
+        "--earlier=src | --earlier src is no folder with a jar of kv-raft",
         "--round-trip=-1 | --round-trip is -1.0, allowed are 0 to 100",
         "--fsync=NaN | --fsync is NaN, allowed are 0 to 100",
         "--fsync=101 | --fsync is 101.0, allowed are 0 to 100",
         "--out=/dev/null/x | --out /dev/null/x is no folder that can be used"
       })
   void aBadOptionIsRefusedWithASentence(String option, String sentence) {
-    assertThat(run(option)).isEqualTo(2);
+    assertThat(run(option.split(" ", -1))).isEqualTo(2);
     assertThat(err.toString()).contains(sentence);
     assertThat(out.toString()).isEmpty();
   }
@@ -147,6 +151,34 @@ final class CompareCommandTest {
     assertThat(ratis.delays().fsyncs().meanMillis()).isGreaterThanOrEqualTo(10);
     assertThat(ratis.results()).hasSize(1);
     assertThat(ratis.results().get(0).sinceSent().p50()).isGreaterThanOrEqualTo(30_000);
+  }
+
+  @Test
+  @Tag("nightly")
+  void replicasWithTlsAndAClientAreWarmedAndMeasured(@TempDir Path folder) throws Exception {
+    int exit =
+        run(
+            "--systems=kvorum-tls,kvorum-client,kvorum-earlier",
+            "--workloads=put,lease-get",
+            "--in-flight=3",
+            "--keys=1000",
+            "--rounds=1",
+            "--seconds=0.5",
+            "--warmup-limit=1",
+            "--dir=" + folder,
+            "--out=" + folder);
+
+    assertThat(exit).isZero();
+    assertThat(out.toString())
+        .contains("first 1 s, a second", "kvorum-client was not warm after")
+        .contains("kvorum-earlier is skipped: name its jars with --earlier");
+    List<SystemResult> systems =
+        Json.read(Files.readString(folder.resolve("compare.json")), CompareReport.class).systems();
+    assertThat(systems).extracting(system -> system.results().size()).containsExactly(2, 1);
+    for (SystemResult system : systems) {
+      assertThat(system.results().get(0).perSecond()).isPositive();
+      assertThat(system.results().get(0).errors()).isZero();
+    }
   }
 
   private int run(String... arguments) {

@@ -50,10 +50,12 @@ final class CompareReportTest {
         1,
         5,
         0,
+        0,
         "-Xmx2g",
         Delays.STANDARD,
         true,
         List.of(ONE, MANY, GETS),
+        List.of(),
         "device bytes: of <a disk>",
         List.of(
             new SystemResult(
@@ -68,13 +70,19 @@ final class CompareReportTest {
                             Cost.FOLLOWER_PROCESSOR, 100.0,
                             Cost.DISK, 12_345.0)),
                     new CaseCost(MANY, Map.of(Cost.LEADER_PROCESSOR, 20.0))),
-                DELAYS),
+                DELAYS,
+                null,
+                null,
+                List.of()),
             new SystemResult(
                 "a <peer>",
                 Map.of("durability", "\"none\" & less"),
                 List.of(result(ONE, 600, 0), result(MANY, 3_000, 2)),
                 List.of(new CaseCost(MANY, Map.of(Cost.LEADER_PROCESSOR, 40.0))),
-                DELAYS)),
+                DELAYS,
+                null,
+                null,
+                List.of())),
         List.of("etcd is skipped: there is no program etcd on the PATH"));
   }
 
@@ -110,22 +118,15 @@ final class CompareReportTest {
             new Latency(1, 2, 3, 4, 5));
     SystemResult system =
         new SystemResult(
-            "kvorum", Map.of(), List.of(CaseResult.of(load, List.of(round))), List.of(), DELAYS);
-    CompareReport report =
-        new CompareReport(
-            report().machine(),
-            3,
-            1_000,
-            1,
-            1,
-            0,
-            "",
-            Delays.NONE,
-            false,
-            List.of(load),
-            "",
-            List.of(system),
+            "kvorum",
+            Map.of(),
+            List.of(CaseResult.of(load, List.of(round))),
+            List.of(),
+            DELAYS,
+            null,
+            null,
             List.of());
+    CompareReport report = report(load, system);
 
     assertThat(CompareTable.of(report).lines().skip(1).map(line -> line.replaceAll(" +", " ")))
         .containsExactly(
@@ -135,6 +136,55 @@ final class CompareReportTest {
             " us since due, 99.9 % 400",
             " due and never sent 10.0");
     assertThat(new HtmlReport(report).text()).contains("put: latency, median");
+  }
+
+  @Test
+  void theFirstMinuteAndDisturbedRoundsAreTold() throws IOException {
+    RoundResult first = result(MANY, 4_000, 0).rounds().get(0);
+    SystemResult system =
+        new SystemResult(
+            "kvorum",
+            Map.of(),
+            List.of(result(MANY, 9_000, 0)),
+            List.of(),
+            DELAYS,
+            new WarmUp(MANY, 60, first, 299, 300, false),
+            27.5,
+            List.of(new Disturbance(MANY, 10, 0.2, 0.3), new Disturbance(MANY, 10, 1.5, 0)));
+    CompareReport report = report(MANY, system);
+
+    assertThat(CompareTable.of(report).lines().skip(1).map(line -> line.replaceAll(" +", " ")))
+        .containsExactly(
+            "put, 64 in flight 9,000",
+            " first minute, a second 4,000",
+            " first minute, us, median 100",
+            " first minute, us, 99 % 300",
+            " ms of compiling, worst round 1,500",
+            " ms stolen, worst round 300",
+            " disturbed rounds 1.0");
+    assertThat(new HtmlReport(report).text())
+        .contains("first minute after a start", "<td>4,000</td>", "x 1.00, disturbed")
+        .contains("kvorum: not warm after 299 s", "27.5 s in all; 1 of 2 rounds were disturbed");
+    assertThat(Json.read(Json.line(report), CompareReport.class)).isEqualTo(report);
+  }
+
+  private static CompareReport report(LoadCase load, SystemResult system) {
+    return new CompareReport(
+        report().machine(),
+        3,
+        1_000,
+        1,
+        1,
+        0,
+        300,
+        "",
+        Delays.NONE,
+        false,
+        List.of(load),
+        List.of(),
+        "",
+        List.of(system),
+        List.of());
   }
 
   @Test

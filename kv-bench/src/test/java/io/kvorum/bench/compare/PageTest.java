@@ -33,15 +33,23 @@ final class PageTest {
   private static final Path ROOT = Path.of("..");
 
   /** How many times as fast as the first system each one is. */
-  private static final List<Double> SPEEDS = List.of(1.0, 0.5, 2.0, 0.25);
+  private static final Map<PeerSystem, Double> SPEEDS =
+      Map.of(
+          PeerSystem.KVORUM_NOWAL, 1.0,
+          PeerSystem.KVORUM, 0.5,
+          PeerSystem.RHEAKV, 2.0,
+          PeerSystem.ETCD, 0.25,
+          PeerSystem.KVORUM_TLS, 0.8,
+          PeerSystem.KVORUM_CLIENT, 0.4,
+          PeerSystem.KVORUM_EARLIER, 0.5);
 
   @TempDir Path results;
   @TempDir Path tree;
 
   @BeforeEach
   void saveResults() throws IOException {
-    save(PagePart.STANDARD, "compare.json", report(PagePart.STANDARD, 4));
-    save(PagePart.LOOPBACK, "compare.json", report(PagePart.LOOPBACK, 4));
+    save(PagePart.STANDARD, "compare.json", report(PagePart.STANDARD, PagePart.STANDARD.systems()));
+    save(PagePart.LOOPBACK, "compare.json", report(PagePart.LOOPBACK, PagePart.LOOPBACK.systems()));
     List<Object> scores = new ArrayList<>();
     for (String method : List.of("direct", "grouped", "single")) {
       for (String mode : List.of("SYNC", "NOSYNC", "NOWAL")) {
@@ -64,16 +72,54 @@ final class PageTest {
     assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
         .contains(
             "- Commit: abc1234.",
-            "- Versions: kvorum-nowal 1; kvorum 1; rheakv 1; etcd 1; ratis 1.",
+            "- Versions: kvorum-nowal 1; kvorum 1; rheakv 1; etcd 1; kvorum-tls 1; kvorum-client 1.",
             "| ms since due | kvorum-nowal | kvorum | rheakv | etcd |",
             "| put, 300 a second, median | 4.0 | 8.0 (2.00) | 2.0 (0.50) | 16.0 (4.00) |",
             "| put, 4000 a second, 99 % | 10.0 | 20.0 (2.00) | 5.0 (0.50) | 40.0 (4.00) + ! |",
             "`+`: over 1 % of the calls of a round were never sent. `!`: some calls failed.",
-            "| put, 1 in flight | 8,000 | 4,000 (2.00) | 16,000 (0.50) | 2,000 (4.00) |",
-            "| get, 64 in flight | 8,000 | 4,000 (2.00) | 16,000 (0.50) | - |",
-            "| 256 in flight, leader: bytes allocated | 600 | 1,200 (2.00) | 300 (0.50) | 2,400"
-                + " (4.00) |",
+            "| put, 1 in flight | 8,000 | 16,000 (0.50) | - |",
+            "| cas-3, 64 in flight | 8,000 | 16,000 (0.50) | - |",
+            "| lock, 1 in flight | 8,000 | - | 2,000 (4.00) |",
+            "| get, 64 in flight, leader: us of processor | 600 | 300 (0.50) | - |",
             "| raft family, single entries | 28,000 | 48,000 | 45,000 |");
+  }
+
+  @Test
+  void theFirstMinuteTlsAndAClientAreRows() throws IOException {
+    Page.read(results).write(ROOT, tree);
+
+    for (String file : List.of("README.md", "docs/benchmarks.md")) {
+      assertThat(Files.readAllLines(tree.resolve(file)))
+          .containsSubsequence(
+              "| - with TLS | 5.0 (1.25) |  |  |  |",
+              "| - from a client | 10.0 (2.50) |  |  |  |",
+              "| - in the first minute after a start | 1,000 | 500 (2.00) | 2,000 (0.50) | 250 (4.00) |",
+              "| - with TLS | 6,400 (1.25) |  |  |  |",
+              "| - from a client | 3,200 (2.50) |  |  |  |");
+    }
+  }
+
+  @Test
+  void thePageTellsTheMethodThatWasUsedAndWhereItFellShort() throws IOException {
+    List<PeerSystem> systems = new ArrayList<>(PagePart.LOOPBACK.systems());
+    systems.add(PeerSystem.KVORUM_EARLIER);
+    save(PagePart.LOOPBACK, "compare.json", report(PagePart.LOOPBACK, systems));
+    Page.read(results).write(ROOT, tree);
+
+    assertThat(Files.readAllLines(tree.resolve("docs/benchmarks.md")))
+        .containsSubsequence(
+            "1,000 keys, callers at all replicas. Medians of 2 rounds of 10 s for \"put, 256 in"
+                + " flight\", and of 3.3 s for the other cases. Each system was warmed until its"
+                + " compilers were nearly idle, for at most 150 s.",
+            "| a second | kvorum-nowal | rheakv | etcd | kvorum-earlier |",
+            "| put, 256 in flight | 8,000 | 16,000 (0.50) | - | 4,000 (2.00) ^ |",
+            "| put, 1 in flight | 8,000 | 16,000 (0.50) | - | 4,000 (2.00) ? ^ |",
+            "`^`: the system was not warm. `?`: a round was disturbed.",
+            "| warm-up, s | 84 | 84 | 84 | 84 ^ |",
+            "| compile time of a replica, s | 20.0 | 10.0 (0.50) | 80.0 (4.00) | 40.0 (2.00) |",
+            "| compiling in the worst round, % of a core | 2 | 2 | 2 | 2 |",
+            "| stolen in the worst round, % | 0 | 0 | 0 | 30 |",
+            "| disturbed rounds | 0 of 5 | 0 of 4 | 0 of 1 | 1 of 5 |");
   }
 
   @Test
@@ -100,7 +146,7 @@ final class PageTest {
                   .parse(tree.resolve("docs").resolve(plot).toFile())
                   .getElementsByTagName("circle")
                   .getLength())
-          .isEqualTo(16);
+          .isEqualTo(12);
     }
     assertThat(tree.resolve("docs/latency-median.svg")).content().contains("etcd, 300: 16<");
     assertThat(tree.resolve("docs/latency-99.svg")).content().contains("etcd, 300: 40<");
@@ -120,7 +166,9 @@ final class PageTest {
 
   @Test
   void aSkippedSystemAndASecondCommitAreTold() throws IOException {
-    save(PagePart.STANDARD, "compare.json", report(PagePart.STANDARD, 3));
+    List<PeerSystem> systems = new ArrayList<>(PagePart.STANDARD.systems());
+    systems.remove(PeerSystem.ETCD);
+    save(PagePart.STANDARD, "compare.json", report(PagePart.STANDARD, systems));
     Files.writeString(results.resolve("apply").resolve(Page.COMMIT_FILE), "def5678\n");
     Page page = Page.read(results);
     page.write(ROOT, tree);
@@ -159,11 +207,27 @@ final class PageTest {
   @Test
   void theCommandsKnowTheOptionsOfEachPart() {
     for (PagePart part : PagePart.values()) {
-      for (boolean trial : List.of(false, true)) {
-        String[] options = part.options(trial).toArray(String[]::new);
+      for (String option : List.of("--earlier=jars", "--trial")) {
+        String[] options = options(part, option).toArray(String[]::new);
         assertThat(new CommandLine(part.command()).parseArgs(options).unmatched()).isEmpty();
       }
     }
+  }
+
+  @Test
+  void theLengthsReachTheComparisonsAndAnEarlierReleaseOnlyOne() {
+    String[] given = {"--rounds=2", "--seconds=12", "--warmup-limit=150", "--earlier=jars"};
+
+    assertThat(options(PagePart.LOOPBACK, given)).contains(given);
+    assertThat(options(PagePart.STANDARD, given))
+        .contains("--seconds=12")
+        .doesNotContain("--earlier=jars");
+  }
+
+  private List<String> options(PagePart part, String... given) {
+    PageCommand command = new PageCommand();
+    new CommandLine(command).parseArgs(given);
+    return command.options(part, results);
   }
 
   private static String unmarked(Path file) throws IOException {
@@ -176,43 +240,54 @@ final class PageTest {
     Files.writeString(folder.resolve(Page.COMMIT_FILE), "abc1234\n");
   }
 
-  private static CompareReport report(PagePart part, int systemCount) {
-    List<SystemResult> systems = new ArrayList<>();
-    for (int i = 0; i < systemCount; i++) {
-      systems.add(result(part, part.systems().get(i), SPEEDS.get(i)));
-    }
+  private static CompareReport report(PagePart part, List<PeerSystem> measured) {
+    List<SystemResult> systems =
+        measured.stream().map(each -> result(part, each, SPEEDS.getOrDefault(each, 1.0))).toList();
     return new CompareReport(
         new Machine("2026-11-25T10:00:00Z", 2, 24, "Linux", "JDK", 121),
         3,
         1_000,
-        1,
-        5,
+        2,
         10,
+        0,
+        150,
         "-Xmx1g",
         Delays.STANDARD,
         true,
-        part.cases(),
+        part.cases().all(),
+        part.cases().brief(),
         "",
         systems,
-        systemCount < part.systems().size() ? List.of("etcd is skipped") : List.of());
+        measured.size() < part.systems().size() ? List.of("etcd is skipped") : List.of());
   }
 
   private static SystemResult result(PagePart part, PeerSystem system, double speed) {
     List<CaseResult> cases = new ArrayList<>();
     List<CaseCost> costs = new ArrayList<>();
-    for (LoadCase load : part.cases()) {
-      if (system != PeerSystem.RATIS || load.workload() == Workload.PUT) {
-        Latency latency = new Latency(4_000 / speed, 0, 10_000 / speed, 0, 0);
-        int lost = system == PeerSystem.ETCD && load.perSecond() == 4_000 ? 1 : 0;
-        RoundResult round =
-            new RoundResult(100, 8_000 * speed, lost, null, 1 + lost, latency, latency);
-        cases.add(CaseResult.of(load, List.of(round)));
-        costs.add(new CaseCost(load, Map.of(Cost.LEADER_ALLOCATED, 600 / speed)));
-      }
+    List<Disturbance> disturbances = new ArrayList<>();
+    boolean unlucky = system == PeerSystem.KVORUM_EARLIER;
+    Latency latency = new Latency(4_000 / speed, 0, 10_000 / speed, 0, 0);
+    for (LoadCase load : part.cases().of(system)) {
+      int lost = system == PeerSystem.ETCD && load.perSecond() == 4_000 ? 1 : 0;
+      RoundResult round =
+          new RoundResult(100, 8_000 * speed, lost, null, 1 + lost, latency, latency);
+      cases.add(CaseResult.of(load, List.of(round)));
+      costs.add(new CaseCost(load, Map.of(Cost.LEADER_PROCESSOR, 600 / speed)));
+      boolean stolen = unlucky && load.equals(LoadCase.closed(Workload.PUT, 1));
+      disturbances.add(new Disturbance(load, 10, 0.2, stolen ? 3 : 0));
     }
+    RoundResult first = new RoundResult(100, 1_000 * speed, 0, null, 0, latency, latency);
+    WarmUp warmUp = new WarmUp(cases.get(0).load(), 60, first, 84, 150, !unlucky);
     MeasuredDelays delays =
         new MeasuredDelays(Delays.NONE, List.of(new Probed(1, 1)), Held.NOTHING, Held.NOTHING);
     return new SystemResult(
-        system.toString(), Map.of("version", system + " 1"), cases, costs, delays);
+        system.toString(),
+        Map.of("version", system + " 1"),
+        cases,
+        costs,
+        delays,
+        warmUp,
+        20 / speed,
+        disturbances);
   }
 }

@@ -36,7 +36,7 @@ final class GroupsCommandTest {
     assertThat(err.toString())
         .contains(
             "--groups is 3, allowed are 4 to 100",
-            "--only is scans, allowed are transactions, reads, puts");
+            "--only is scans, allowed are transactions, reads, puts, idle");
   }
 
   @Test
@@ -57,6 +57,16 @@ final class GroupsCommandTest {
 
     assertThat(report.at("/reads/many/perSecond").asDouble()).isPositive();
     assertThat(report.at("/puts/six/microsPerPut").asDouble()).isPositive();
+  }
+
+  @Test
+  @Tag("nightly")
+  void aShortRunCountsTheThreadsOfIdleGroups(@TempDir Path folder) throws IOException {
+    JsonNode report = report(folder, "--only=idle", "--idle-groups=10", "--idle-seconds=1");
+
+    assertThat(report.at("/idle/one/javaThreads").asDouble()).isPositive();
+    assertThat(report.at("/idle/many/javaThreads").asDouble())
+        .isGreaterThan(report.at("/idle/one/javaThreads").asDouble());
   }
 
   private JsonNode report(Path folder, String... options) throws IOException {

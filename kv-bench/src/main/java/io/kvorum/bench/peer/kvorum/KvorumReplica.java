@@ -7,6 +7,7 @@ import io.kvorum.api.SyncMode;
 import io.kvorum.bench.load.KvTarget;
 import io.kvorum.bench.peer.Place;
 import io.kvorum.raft.KvNode;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,17 +21,27 @@ class KvorumReplica extends KvTarget {
   private final KvNode node;
 
   KvorumReplica(Path folder, Place place, SyncMode mode) {
+    // Plain text, as all systems here; the hosts are loopback or our own namespaces.
+    this(folder, place, mode, KvNode.builder().insecureTransport());
+  }
+
+  /** With a builder whose transport is chosen. */
+  KvorumReplica(Path folder, Place place, SyncMode mode, KvNode.Builder builder) {
     this.mode = mode;
     this.node =
-        KvNode.builder()
+        builder
             .dataDir(folder)
             .peer(id(place.self()))
             .group(members(place))
             .storeOptions(StoreOptions.defaults().withMemoryBudget(place.memoryBytes()))
             .fsmSyncMode(mode)
-            .insecureTransport() // as all systems here; the hosts are loopback or our own
-            // namespaces
             .start();
+  }
+
+  /** The file from which this process has loaded Kvorum. */
+  static String jar() {
+    String path = KvNode.class.getProtectionDomain().getCodeSource().getLocation().getPath();
+    return new File(path).getName();
   }
 
   static String members(Place place) {

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.bench.compare;
+
+import io.kvorum.bench.driver.LoadCase;
+import java.util.Locale;
+
+/**
+ * What took processor time from a system in one round.
+ *
+ * @param seconds of the round
+ * @param compileSeconds of the system's process that compiled most
+ * @param stealSeconds of a processor of the machine: see {@link StealMeter}
+ */
+record Disturbance(LoadCase load, double seconds, double compileSeconds, double stealSeconds) {
+
+  /** When a round counts as disturbed, in words. */
+  static final String RULE =
+      "a process compiled for a tenth of the time or more, or a twentieth of it was stolen";
+
+  private static final double STOLEN_SHARE = 0.05;
+
+  boolean disturbed() {
+    return !WarmUp.isIdle(compileSeconds, seconds) || stealSeconds / seconds >= STOLEN_SHARE;
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        Locale.ROOT,
+        "compile %.2f s, steal %.2f s%s",
+        compileSeconds,
+        stealSeconds,
+        disturbed() ? ", disturbed" : "");
+  }
+}
