@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.bench.peer.kvorum;
 
+import io.kvorum.api.ReplicatedKv;
 import io.kvorum.api.SyncMode;
 import io.kvorum.bench.driver.KeySpace;
 import io.kvorum.bench.driver.Target;
@@ -43,14 +44,20 @@ public final class KvorumIdle implements TargetFactory {
       return Map.of("version", jar());
     }
 
-    /* A write starts the threads that a group only starts when it needs them. */
+    /*
+     * A write starts the threads that a group only starts when it needs them. It waits for the
+     * first elections of all groups.
+     */
     @Override
     public void beforeRound() {
-      String unused = node().awaitLeader(PATIENCE);
       for (KvGroup group : further) {
-        unused = group.awaitLeader(PATIENCE);
-        group.kv().put(KeySpace.key(0), new byte[KeySpace.VALUE_BYTES]);
+        group.kv().withTimeout(PATIENCE).put(KeySpace.key(0), new byte[KeySpace.VALUE_BYTES]);
       }
+    }
+
+    @Override
+    protected ReplicatedKv kv() {
+      return super.kv().withTimeout(PATIENCE);
     }
   }
 }
