@@ -5,6 +5,7 @@ import io.kvorum.fsm.KvStateMachine;
 import io.kvorum.raft.internal.runtime.Pacing;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Ticker;
+import io.kvorum.raft.internal.tls.RateLimitedLog;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -64,7 +65,10 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   private static final long MAJORITY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** So many of the newest entries are taken to be on the heap. */
+  /**
+   * So many of the newest entries are taken to be on the heap, unless they were sent before. A full
+   * {@link LogCache} may have evicted one, but its file was just written.
+   */
   private static final int CACHED_ENTRIES = 2 * Pacing.MOST;
 
   private final Appenders.Shared shared;
@@ -75,11 +79,11 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   private final Passes passes;
   private final AppendRequests requests;
   private final CatchUp catchUp;
+  private final RateLimitedLog warnings = new RateLimitedLog(LOG);
 
   private enum State {
     NEW,
     RUNNING,
-    FAILED,
     STOPPED
   }
 
@@ -99,6 +103,8 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   private final CommitNotice notice = new CommitNotice();
   private boolean hasBegun;
   private boolean isProbing = true;
+  private boolean isBehind; // it was set back, and has not been sent the last entry since
+  private long unreadable = RaftLog.INVALID_LOG_INDEX; // where reading the log has failed
   private long believedFrom; // answers to earlier calls are out of date
   private long told = RaftLog.INVALID_LOG_INDEX; // the commit index, by a heartbeat
   private boolean hasAlarm;
@@ -199,7 +205,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
 
   private void matched(long index) {
     if (follower.updateMatchIndex(index) && (isNewcomer() || !shared.followers().commit(group))) {
-      getLeaderState().onFollowerSuccessAppendEntries(follower);
+      tellRatis();
     }
   }
 
@@ -279,21 +285,16 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     return true;
   }
 
-  /* Ratis replaces this appender, and takes the follower for a newcomer, which gets a checkpoint. */
+  /* The next tick tries again. Ratis's restart of an appender would drop a newcomer's. */
   private void fail(Throwable cause) {
-    if (!isRunning() || !state.compareAndSet(State.RUNNING, State.FAILED)) {
-      LOG.debug("{}: it has stopped meanwhile", follower.getName(), cause);
-      return;
-    }
-    LOG.warn("{}: the log could not be sent; this is tried again", follower.getName(), cause);
-    Scheduler.SYSTEM.later(RETRY_NANOS, () -> shared.threads().execute(this::replace));
-  }
-
-  private void replace() {
-    synchronized (getServer()) { // the leader neither steps down nor changes its members
-      if (state.get() == State.FAILED) {
-        getLeaderState().restart(this);
+    LOG.debug("{}: a pass has failed", follower.getName(), cause);
+    if (isRunning()) {
+      warnings.say(
+          follower.getName() + ": the log could not be sent; this is tried again: " + cause);
+      if (cause instanceof RaftLogIOException) {
+        unreadable = follower.getNextIndex();
       }
+      sendAgain(Ticker.SYSTEM.nanos());
     }
   }
 
@@ -318,6 +319,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
       }
     } else if (!isSilent(AWAY_TIMEOUTS)) {
       sendEntries(now);
+      isBehind = isBehind && (isProbing || follower.getNextIndex() < log.getNextIndex());
       tellCommitIndex(now);
     }
     return true;
@@ -329,7 +331,7 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     return hasBegun
         && !isNewcomer()
         && catchUp.checkpoint() == null
-        && (lacks <= 0 || (lacks <= CACHED_ENTRIES && !needsCheckpoint()));
+        && (lacks <= 0 || (lacks <= CACHED_ENTRIES && !isBehind && !needsCheckpoint()));
   }
 
   /* The term is durable before a message reveals it. A failed disk stops the replica by itself. */
@@ -380,34 +382,58 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
       if (answer.getResult() == AppendResult.NOT_LEADER) {
         // The term of a newcomer does not end this leadership.
         boolean unused = onFollowerTerm(answer.getTerm());
-        appends.fail(now);
-        goOnAt(window.firstIndex(follower.getNextIndex()));
+        sendAgain(now);
       } else if (call >= believedFrom && answer.getResult() != AppendResult.SUCCESS) {
         refused(answer);
-      } else if (call >= believedFrom && !answer.getIsHearbeat()) {
-        believedFrom = call;
-        isProbing = false;
-        held = answer.getMatchIndex();
-        window.matched(held, now);
+      } else if (call >= believedFrom) {
+        confirmed(answer, now);
       }
+    }
+  }
+
+  private void confirmed(AppendEntriesReplyProto answer, long now) {
+    if (answer.getIsHearbeat()) {
+      if (isProbing && window.isEmpty()) { // a refusal may have told an older commit index
+        holdsItsCommits(answer);
+      }
+      return;
+    }
+    believedFrom = answer.getServerReply().getCallId();
+    isProbing = false;
+    held = answer.getMatchIndex();
+    window.matched(held, now);
+    if (isBehind) { // the match index of an emptied follower does not rise, but a transfer may wait
+      tellRatis();
     }
   }
 
   /*
    * The follower lacks the entry before, or has committed the first one. It may lack entries that it
-   * has confirmed, if it has lost its directory. What it has committed is in every leader's log.
+   * has confirmed, if it has lost its directory.
    */
   private void refused(AppendEntriesReplyProto answer) {
-    long next = Math.min(answer.getNextIndex(), log.getNextIndex());
-    goOnAt(next);
-    held = Math.min(answer.getFollowerCommit(), next - 1);
-    matched(held);
+    goOnAt(Math.min(answer.getNextIndex(), log.getNextIndex()));
+    held = RaftLog.INVALID_LOG_INDEX;
+    holdsItsCommits(answer);
+  }
+
+  /* What a follower has committed is in every leader's log. */
+  private void holdsItsCommits(AppendEntriesReplyProto answer) {
+    long last = Math.max(held, Math.min(answer.getFollowerCommit(), follower.getNextIndex() - 1));
+    held = last;
+    matched(last);
+  }
+
+  private void sendAgain(long now) {
+    appends.fail(now);
+    goOnAt(window.firstIndex(follower.getNextIndex()));
   }
 
   private void goOnAt(long next) {
     follower.setNextIndex(next);
     window.clear();
     isProbing = true;
+    isBehind = true;
     believedFrom = requests.nextCallId();
   }
 
@@ -428,25 +454,22 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
       return;
     }
     /*
-     * Ratis takes a learner for a newcomer as long as this leader leads, and likewise a voter whose
-     * appender has failed once. Each later addition of a member would wait for it. A new learner is
-     * settled at once, too: no quorum counts it, so it is added first and gets its copy afterwards.
+     * Ratis takes a new learner for a newcomer as long as this leader leads, and each later addition
+     * of a member would wait for it. No quorum counts a learner, so it is added first and gets its
+     * copy afterwards.
      */
-    if (isMember() || follower.getPeer().getStartupRole() == RaftPeerRole.LISTENER) {
+    if (follower.getPeer().getStartupRole() == RaftPeerRole.LISTENER) {
       synchronized (getServer()) { // as Ratis does while it judges newcomers
-        checkChange(); // it runs when the monitor is free
+        tellRatis(); // it looks when the monitor is free
         RatisInternals.catchUp(follower);
       }
     } else {
-      checkChange();
+      tellRatis(); // else a newcomer that has died would hold up all changes of members
     }
   }
 
-  /*
-   * Has Ratis look at a change of members, and counts as no answer. By itself Ratis looks only when
-   * a newcomer confirms entries, or nothing is written; one that has died would hold up all changes.
-   */
-  private void checkChange() {
+  /* Has Ratis look at commits, a transfer and a change of members. It counts as no answer. */
+  private void tellRatis() {
     getLeaderState().onFollowerSuccessAppendEntries(follower);
   }
 
@@ -466,11 +489,15 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
   /* A newcomer that has confirmed nothing gets one even if the log would do. */
   private boolean needsCheckpoint() {
     long next = follower.getNextIndex();
-    boolean isReached =
-        matchIndex() >= 0 && next >= log.getStartIndex() && getPrevious(next) != null;
-    return !isReached
-        && getServer().getStateMachine().getLatestSnapshot() != null
-        && shouldInstallSnapshot(true);
+    if (next != unreadable
+        && matchIndex() >= 0
+        && next >= log.getStartIndex()
+        && getPrevious(next) != null) {
+      return false;
+    }
+    SnapshotInfo newest = getServer().getStateMachine().getLatestSnapshot();
+    return newest != null
+        && (shouldInstallSnapshot(true) || (next == unreadable && next <= newest.getIndex()));
   }
 
   /* The checkpoint was sent when it was the newest, and its last entry need not be in the log. */
@@ -486,8 +513,14 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
       String id, SnapshotInfo checkpoint) {
     return Iterables.transform(
         super.newInstallSnapshotRequests(id, checkpoint),
-        part ->
-            part.toBuilder().setServerRequest(services().stamp(part.getServerRequest())).build());
+        part -> {
+          if (!isRunning()) { // Ratis has put the newest term into it
+            throw new IllegalStateException("this replica does not lead any more");
+          }
+          return part.toBuilder()
+              .setServerRequest(services().stamp(part.getServerRequest()))
+              .build();
+        });
   }
 
   // ---- sending -------------------------------------------------------------------------------

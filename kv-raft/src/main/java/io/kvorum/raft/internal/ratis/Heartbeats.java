@@ -78,8 +78,8 @@ public final class Heartbeats implements AutoCloseable {
       while (!closing.await(periodMillis, TimeUnit.MILLISECONDS)) {
         try {
           followers.byReplica().forEach((replica, all) -> send(all, links, replica));
-        } catch (RuntimeException e) {
-          Scheduler.SYSTEM.reportStep(e);
+        } catch (RuntimeException | Error e) {
+          Scheduler.SYSTEM.report(e);
         }
       }
     } catch (InterruptedException e) {

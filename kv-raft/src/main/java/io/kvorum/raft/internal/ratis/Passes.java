@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -44,9 +45,18 @@ final class Passes {
   private void run(boolean mayBlock) {
     for (int seen = requests.get(); seen != 0; seen = requests.addAndGet(-seen)) {
       if (!pass.run(mayBlock)) {
-        threads.execute(() -> run(true));
+        handOver();
         return;
       }
+    }
+  }
+
+  private void handOver() {
+    try {
+      threads.execute(() -> run(true));
+    } catch (OutOfMemoryError e) { // the process may have no more threads
+      requests.set(0); // the next request tries again
+      Scheduler.SYSTEM.report(e);
     }
   }
 }

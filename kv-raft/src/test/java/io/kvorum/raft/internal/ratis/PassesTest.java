@@ -32,6 +32,24 @@ final class PassesTest {
   }
 
   @Test
+  void afterAThreadCouldNotBeStartedTheNextRequestTriesAgain() {
+    Passes passes =
+        new Passes(
+            mayBlock -> ran.add(mayBlock) && mayBlock,
+            task -> {
+              if (ran.size() == 1) {
+                throw new OutOfMemoryError("unable to create native thread");
+              }
+              task.run();
+            });
+
+    passes.request();
+    passes.request();
+
+    assertThat(ran).containsExactly(false, false, true);
+  }
+
+  @Test
   void aCallerDoesNotWaitForAPassAndItsRequestIsNotLost() throws Exception {
     CompletableFuture<Void> begun = new CompletableFuture<>();
     CompletableFuture<Void> goOn = new CompletableFuture<>();
