@@ -110,11 +110,7 @@ final class Engine implements AutoCloseable {
     }
     try {
       checkFormat(db, dir, create);
-      Engine engine = new Engine(db, failStop, durability.fsmSyncMode(), dir, options);
-      if (engine.flusher != null) {
-        engine.flusher.start();
-      }
-      return engine;
+      return new Engine(db, failStop, durability.fsmSyncMode(), dir, options);
     } catch (RuntimeException e) {
       db.close();
       throw e;
@@ -368,7 +364,7 @@ final class Engine implements AutoCloseable {
         db.writeDirect(batch);
       } else {
         db.writeRaft(batch);
-        hasWrittenUnlogged(batch, position.index() - applied.index());
+        hasWrittenUnlogged(records, position.index() - applied.index());
       }
     } catch (RocksDBException e) {
       throw failStop.fail("building a batch", e);
@@ -415,7 +411,7 @@ final class Engine implements AutoCloseable {
     awaitRoom();
     try (WriteBatch batch = records.toWriteBatch()) {
       db.writeRepeatable(batch);
-      hasWrittenUnlogged(batch, 0);
+      hasWrittenUnlogged(records, 0);
     } catch (RocksDBException e) {
       throw failStop.fail("building a batch", e);
     }
@@ -427,10 +423,10 @@ final class Engine implements AutoCloseable {
     }
   }
 
-  private void hasWrittenUnlogged(WriteBatch batch, long entries) {
+  private void hasWrittenUnlogged(BatchRecords records, long entries) {
     if (flusher != null) {
       unlogged = true;
-      flusher.wrote(batch.getDataSize(), entries);
+      flusher.wrote(records.bytes(), entries);
     }
   }
 

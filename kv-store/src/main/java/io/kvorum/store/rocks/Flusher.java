@@ -5,10 +5,11 @@ import io.kvorum.api.FlushSchedule;
 import io.kvorum.api.StoreFailedException;
 import io.kvorum.store.rocks.db.FailStop;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Flushes the unlogged writes of one generation in nowal mode, on its own thread, when the schedule
- * says so. One writer at a time reports its writes.
+ * Flushes the unlogged writes of one generation in nowal mode when the schedule says so. Each flush
+ * has a thread of its own; between flushes there is none. One writer at a time reports its writes.
  *
  * <p>Invariants: (1) while a flush runs, at most one schedule's worth and one batch gathers beside
  * it: then the writer waits; (2) after the first flush that fails nothing is flushed any more; (3)
@@ -25,10 +26,11 @@ final class Flusher implements AutoCloseable {
 
   private static final long LONGEST_FLUSH_SECONDS = 120;
 
+  private final String name;
   private final FlushSchedule schedule;
   private final FailStop failStop;
   private final Runnable flush;
-  private final Thread thread;
+  private final Runnable alarm = this::flushIfDue;
 
   // Guarded by this.
   private long bytes; // written since the last flush began
@@ -36,21 +38,17 @@ final class Flusher implements AutoCloseable {
   private long oldestNanos; // of those, when bytes is not 0
   private boolean flushing;
   private boolean closed;
+  private @Nullable Thread thread; // of the last flush
 
   /**
    * @param flush makes everything durable that was written before; throws the failure that the
    *     fail-stop keeps
    */
   Flusher(String name, FlushSchedule schedule, FailStop failStop, Runnable flush) {
+    this.name = name;
     this.schedule = schedule;
     this.failStop = failStop;
     this.flush = flush;
-    this.thread = new Thread(this::run, "kvorum-flush-" + name);
-    this.thread.setDaemon(true);
-  }
-
-  void start() {
-    thread.start();
   }
 
   /**
@@ -87,14 +85,14 @@ final class Flusher implements AutoCloseable {
 
   /** Counts a write that only the memtable has. */
   synchronized void wrote(long moreBytes, long moreEntries) {
-    if (bytes == 0) {
+    boolean isFirst = bytes == 0;
+    if (isFirst) {
       oldestNanos = System.nanoTime();
-      notifyAll(); // the age runs from now on
     }
     bytes += moreBytes;
     entries += moreEntries;
-    if (isFull()) {
-      notifyAll();
+    if (isFirst || isFull()) {
+      flushIfDue();
     }
   }
 
@@ -102,56 +100,64 @@ final class Flusher implements AutoCloseable {
     return bytes >= schedule.maxBytes() || entries >= schedule.maxEntries();
   }
 
+  /** Begins a flush, or sets the alarm for it. The end of a running flush calls this again. */
+  private synchronized void flushIfDue() {
+    if (closed || flushing || bytes == 0) {
+      return;
+    }
+    long due = oldestNanos + schedule.maxAge().toNanos();
+    try {
+      if (isFull() || due - System.nanoTime() <= 0) {
+        begin();
+      } else {
+        FlushAlarms.set(alarm, due);
+      }
+    } catch (RuntimeException | Error e) { // the process can have no further thread
+      fail(e);
+    }
+  }
+
+  private void begin() {
+    Thread started = new Thread(this::run, "kvorum-flush-" + name);
+    started.setDaemon(true);
+    started.start();
+    thread = started;
+    flushing = true;
+    bytes = 0;
+    entries = 0;
+  }
+
   private void run() {
-    while (awaitDue()) {
-      try {
-        flush.run();
-      } catch (StoreFailedException e) {
-        stop(); // the fail-stop has kept it and has told the owner
-      } catch (RuntimeException | Error e) {
-        StoreFailedException unused =
-            failStop.fail(new StoreFailedException("flushing failed: " + e, e));
-        stop();
-      }
-      ended();
+    try {
+      flush.run();
+    } catch (StoreFailedException e) {
+      stop(); // the fail-stop has kept it and has told the owner
+    } catch (RuntimeException | Error e) {
+      fail(e);
     }
+    ended();
   }
 
-  /** False when the flusher has stopped; otherwise a flush has begun. */
-  private synchronized boolean awaitDue() {
-    while (!closed) {
-      long left = bytes == 0 ? Long.MAX_VALUE : remainingMillis();
-      if (left <= 0 || isFull()) {
-        bytes = 0;
-        entries = 0;
-        flushing = true;
-        return true;
-      }
-      try {
-        wait(left == Long.MAX_VALUE ? 0 : left);
-      } catch (InterruptedException e) {
-        StoreFailedException unused =
-            failStop.fail(new StoreFailedException("the flush thread was interrupted", e));
-        closed = true;
-      }
-    }
-    return false;
-  }
-
-  /** Until the oldest write is too old, rounded up; 0 when it is. */
-  private long remainingMillis() {
-    long left = schedule.maxAge().toNanos() - (System.nanoTime() - oldestNanos);
-    return left <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(left) + 1;
+  private void fail(Throwable cause) {
+    StoreFailedException unused =
+        failStop.fail(new StoreFailedException("flushing failed: " + cause, cause));
+    stop();
   }
 
   private synchronized void ended() {
     flushing = false;
+    flushIfDue();
     notifyAll();
   }
 
   private synchronized void stop() {
     closed = true;
+    FlushAlarms.cancel(alarm);
     notifyAll();
+  }
+
+  private synchronized @Nullable Thread lastThread() {
+    return thread;
   }
 
   /**
@@ -162,11 +168,15 @@ final class Flusher implements AutoCloseable {
   @Override
   public void close() {
     stop();
+    Thread last = lastThread();
+    if (last == null) {
+      return;
+    }
     boolean interrupted = false;
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LONGEST_FLUSH_SECONDS);
-    while (thread.isAlive() && System.nanoTime() - deadline < 0) {
+    while (last.isAlive() && System.nanoTime() - deadline < 0) {
       try {
-        thread.join(TimeUnit.SECONDS.toMillis(1));
+        last.join(TimeUnit.SECONDS.toMillis(1));
       } catch (InterruptedException e) {
         interrupted = true;
       }
@@ -174,7 +184,7 @@ final class Flusher implements AutoCloseable {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
-    if (thread.isAlive()) {
+    if (last.isAlive()) {
       throw failStop.fail(
           new StoreFailedException(
               "a flush has not ended within "

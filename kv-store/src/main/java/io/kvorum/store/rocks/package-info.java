@@ -15,7 +15,7 @@
  *   <li>{@code PrefixDeletes} and {@code Collector}: the two writers that need more than one batch;
  *       {@code TombstoneWriter}: the thread of the first; {@code Overlay}: how reads see its work
  *       done;
- *   <li>{@code Flusher}: the thread that brings memory to disk in {@code nowal} mode;
+ *   <li>{@code Flusher}, {@code FlushAlarms}: bring memory to disk in {@code nowal} mode;
  *   <li>{@code BackgroundWork}: the threads on which all databases of the process flush and merge;
  *   <li>{@code Database}, {@code RecordIterator}, {@code View}: the owners of native objects,
  *       counted by {@link io.kvorum.store.rocks.NativeHandles}; {@code StoreMemory}: the memory

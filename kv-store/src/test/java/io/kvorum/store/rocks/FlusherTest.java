@@ -9,6 +9,7 @@ import io.kvorum.api.StoreFailedException;
 import io.kvorum.store.rocks.db.FailStop;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -24,6 +25,7 @@ class FlusherTest {
 
   private static final FlushSchedule TEN_ENTRIES =
       new FlushSchedule(1L << 40, 10, Duration.ofDays(1));
+  private static final FlushSchedule SOON = new FlushSchedule(1L << 40, 10, Duration.ofMillis(20));
 
   private final FailStop failStop = new FailStop(Path.of("store"));
   private final Semaphore mayEnd = new Semaphore(0);
@@ -53,7 +55,6 @@ class FlusherTest {
 
   @Test
   void writersGoOnBesideAFlushUntilAsMuchHasGatheredAgain() throws Exception {
-    flusher.start();
     flusher.awaitRoom();
     flusher.wrote(1, 10);
     Awaitility.await().until(() -> begun.get() == 1);
@@ -78,7 +79,6 @@ class FlusherTest {
 
   @Test
   void aWriterThatWaitsLearnsThatTheFlushFailed() throws Exception {
-    flusher.start();
     flusher.wrote(1, 10);
     Awaitility.await().until(() -> begun.get() == 1);
     flusher.wrote(1, 10);
@@ -98,12 +98,69 @@ class FlusherTest {
             new FlushSchedule(1L << 40, 1, Duration.ofMillis(1)),
             failStop,
             begun::incrementAndGet);
-    eager.start();
     eager.wrote(1, 0);
     Awaitility.await().until(() -> begun.get() == 1);
     eager.wrote(1, 0);
     Awaitility.await().until(() -> begun.get() == 2);
     eager.close();
     assertThat(begun).hasValue(2);
+  }
+
+  @Test
+  void aFlusherHasAThreadOnlyWhileItFlushes() {
+    flusher.wrote(1, 9);
+    assertThat(threads("kvorum-flush-test")).isEmpty();
+    flusher.wrote(1, 1);
+    assertThat(threads("kvorum-flush-test")).hasSize(1);
+    mayEnd.release();
+    Awaitility.await().until(() -> threads("kvorum-flush-test").isEmpty());
+    assertThat(begun).hasValue(1);
+  }
+
+  @Test
+  void flushersShareOneAlarmThreadWhichEndsWithTheLastAlarm() {
+    flusher.wrote(1, 1); // due in a day
+    Awaitility.await().until(() -> threads(FlushAlarms.THREAD_NAME).size() == 1);
+    Thread alarms = threads(FlushAlarms.THREAD_NAME).get(0);
+    alarms.interrupt();
+    AtomicInteger early = new AtomicInteger();
+    try (Flusher soon = new Flusher("soon", SOON, failStop, early::incrementAndGet)) {
+      soon.wrote(1, 1);
+      assertThat(threads(FlushAlarms.THREAD_NAME)).containsExactly(alarms);
+      Awaitility.await().until(() -> early.get() == 1);
+    }
+    flusher.close();
+    Awaitility.await().until(() -> !alarms.isAlive());
+    assertThat(begun).hasValue(0);
+  }
+
+  @Test
+  void whatIsWrittenBesideAFlushIsFlushedWhenItIsOld() {
+    try (Flusher soon = new Flusher("soon", SOON, failStop, this::flush)) {
+      soon.wrote(1, 1);
+      Awaitility.await().until(() -> begun.get() == 1);
+      soon.wrote(1, 1);
+      mayEnd.release(2);
+      Awaitility.await().until(() -> begun.get() == 2);
+    }
+  }
+
+  @Test
+  void aCloseWaitsForTheFlushAndBeginsNoOther() throws InterruptedException {
+    flusher.wrote(1, 10);
+    flusher.wrote(1, 10);
+    Thread closer = new Thread(flusher::close);
+    closer.start();
+    Awaitility.await().until(() -> closer.getState() == Thread.State.TIMED_WAITING);
+    mayEnd.release(2);
+    closer.join();
+    assertThat(threads("kvorum-flush-test")).isEmpty();
+    assertThat(begun).hasValue(1);
+  }
+
+  private static List<Thread> threads(String name) {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().equals(name))
+        .toList();
   }
 }

@@ -74,6 +74,11 @@ public final class BatchRecords {
         : recordByRecord();
   }
 
+  /** The length of the batch in RocksDB's format. */
+  public long bytes() {
+    return bytes;
+  }
+
   private int count() {
     return ranges.size() / 2 + keys.size();
   }
