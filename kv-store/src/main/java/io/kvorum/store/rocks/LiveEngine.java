@@ -70,6 +70,14 @@ final class LiveEngine implements AutoCloseable {
     leases.exit();
   }
 
+  /** Throws what {@link #enter} would, and takes no lease. */
+  void checkUsable() {
+    if (leases.isClosed()) {
+      throw leases.closedException();
+    }
+    engine.checkWorking();
+  }
+
   /** Runs under a lease. */
   <T> T reading(Supplier<T> action) {
     enter();

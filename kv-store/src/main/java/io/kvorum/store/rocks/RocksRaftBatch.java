@@ -91,12 +91,14 @@ final class RocksRaftBatch implements RaftBatch {
 
   @Override
   public long lastCommitTs() {
-    return call(pending::lastCommitTs);
+    checkUsable();
+    return pending.lastCommitTs();
   }
 
   @Override
   public long approximateBytes() {
-    return call(pending::approximateBytes);
+    checkUsable();
+    return pending.approximateBytes();
   }
 
   @Override
@@ -173,18 +175,21 @@ final class RocksRaftBatch implements RaftBatch {
   @Override
   public void advanceTo(long commitTs) {
     ArgumentChecks.timestamp(commitTs, "commitTs");
-    run(() -> pending.commitsAt(commitTs));
+    checkUsable();
+    pending.commitsAt(commitTs);
   }
 
   @Override
   public long minRetainedTs() {
-    return call(pending::minRetainedTs);
+    checkUsable();
+    return pending.minRetainedTs();
   }
 
   @Override
   public void setMinRetainedTs(long ts) {
     ArgumentChecks.timestamp(ts, "ts");
-    run(() -> pending.raiseWatermark(ts));
+    checkUsable();
+    pending.raiseWatermark(ts);
   }
 
   private void checkReadable(long ts) {
@@ -203,19 +208,22 @@ final class RocksRaftBatch implements RaftBatch {
   public void putRecord(byte[] key, byte[] value) {
     ArgumentChecks.recordKey(key);
     ArgumentChecks.recordValue(value);
-    run(() -> pending.records().put(key, value));
+    checkUsable();
+    pending.records().put(key, value);
   }
 
   @Override
   public void deleteRecord(byte[] key) {
     ArgumentChecks.recordKey(key);
-    run(() -> pending.records().delete(key));
+    checkUsable();
+    pending.records().delete(key);
   }
 
   @Override
   public void deleteRecords(KeyRange range) {
     ArgumentChecks.range(range);
-    run(() -> pending.records().delete(range));
+    checkUsable();
+    pending.records().delete(range);
   }
 
   @Override
@@ -226,7 +234,8 @@ final class RocksRaftBatch implements RaftBatch {
 
   @Override
   public void keepOutFirstRelease() {
-    run(pending::keepOutFirstRelease);
+    checkUsable();
+    pending.keepOutFirstRelease();
   }
 
   @Override
@@ -256,10 +265,20 @@ final class RocksRaftBatch implements RaftBatch {
         });
   }
 
-  private <T extends @Nullable Object> T call(Supplier<T> action) {
+  /** Enough for a call that does not reach the database, and so needs no lease. */
+  private void checkUsable() {
+    checkNotEnded();
+    live.checkUsable();
+  }
+
+  private void checkNotEnded() {
     if (ended) {
       throw new IllegalStateException("the batch has ended");
     }
+  }
+
+  private <T extends @Nullable Object> T call(Supplier<T> action) {
+    checkNotEnded();
     live.enter();
     try {
       return action.get();

@@ -147,6 +147,8 @@ public interface LifeContract extends StoreSuite {
         List.of(
             cursor::next,
             () -> snapshot.writeTo(new ByteArrayOutputStream()),
+            batch::lastCommitTs,
+            () -> batch.putRecord(b("k"), b("v")),
             () -> batch.commit(new LogPosition(1, 1)),
             () -> s.getAt(b("k"), 1),
             () -> s.scanAt(KeyRange.all(), 1, 1),

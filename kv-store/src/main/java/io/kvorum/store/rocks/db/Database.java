@@ -200,10 +200,11 @@ public final class Database implements RecordReader, AutoCloseable {
   }
 
   private void write(WriteOptions options, WriteBatch batch) {
-    writtenBytes.addAndGet(batch.getDataSize());
+    long bytes = batch.getDataSize();
+    writtenBytes.addAndGet(bytes);
     writeSteps.incrementAndGet();
     try {
-      makeRoom(batch);
+      makeRoom(bytes);
       db.write(options, batch);
     } catch (RocksDBException e) {
       throw failStop.fail("writing", e);
@@ -213,9 +214,9 @@ public final class Database implements RecordReader, AutoCloseable {
   }
 
   /* Before a write, not after it: a failure then leaves nothing written that its caller denies. */
-  private void makeRoom(WriteBatch batch) {
+  private void makeRoom(long bytes) {
     if (share != null) {
-      share.beforeWrite(batch.getDataSize());
+      share.beforeWrite(bytes);
     }
   }
 

@@ -62,6 +62,9 @@ public final class DatabaseOptions implements AutoCloseable {
             .setMaxBackgroundJobs(2)
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setKeepLogFileNum(3)
+            // Nobody reads these statistics, and collecting them walks the whole block cache.
+            .setStatsDumpPeriodSec(0)
+            .setStatsPersistPeriodSec(0)
             .setWriteBufferManager(natives.own(new WriteBufferManager(memory.memtables(), cache)));
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
@@ -141,12 +144,14 @@ public final class DatabaseOptions implements AutoCloseable {
 
   /*
    * The records of a write come in the order of their keys. With this option, a memtable looks for
-   * the place of each record from where the last record of its space went, and not from the top.
+   * the place of each record from where the last record with the same two first bytes went, and not
+   * from the top. The second byte tells the kinds of state records apart, and the position from the
+   * timestamps: each of those goes right beside the one of the last write.
    */
   private static ColumnFamilyOptions insertion() {
     Properties byName = new Properties();
     byName.setProperty(
-        "memtable_insert_with_hint_prefix_extractor", "fixed:" + StoreKeys.SPACE_BYTES);
+        "memtable_insert_with_hint_prefix_extractor", "capped:" + (StoreKeys.SPACE_BYTES + 1));
     ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(byName);
     if (options == null) {
       throw new IllegalStateException("this RocksDB does not know insertion with a hint");

@@ -58,6 +58,12 @@ class DatabaseOptionsTest {
             "max_compaction_bytes=268435456",
             "max_open_files=-1",
             "enable_blob_files=false");
+    assertThat(options)
+        .as("an idle store collects no statistics")
+        .contains("stats_dump_period_sec=0", "stats_persist_period_sec=0");
+    assertThat(options)
+        .as("each kind of state record has a hint of its own")
+        .contains("memtable_insert_with_hint_prefix_extractor=rocksdb.CappedPrefix.2");
   }
 
   private static List<String> optionsOf(Path generation) throws IOException {

@@ -18,8 +18,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * A memtable looks for the place of a record from where the last one of its key space went. Earlier
- * versions of RocksDB took the places of deleted ranges for those of keys there, and lost records.
+ * A memtable looks for the place of a record from where the last one with its first bytes went.
+ * Earlier versions of RocksDB took the places of deleted ranges for those of keys there, and lost
+ * records.
  */
 final class InsertionTest {
 
@@ -73,7 +74,8 @@ final class InsertionTest {
     }
   }
 
+  /* The keys begin in three ways, and a range may reach from one into the next. */
   private static byte[] key(int number) {
-    return ByteBuffer.allocate(5).put((byte) 's').putInt(number).array();
+    return ByteBuffer.allocate(5).put((byte) 's').putInt(number << 14).array();
   }
 }
