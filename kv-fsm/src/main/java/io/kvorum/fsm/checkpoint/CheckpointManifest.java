@@ -127,7 +127,9 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
     checkSizes(dir);
     for (Entry expected : files) {
       Path file = dir.resolve(expected.path());
-      if (!entry(expected.path(), file).sha256().equals(expected.sha256())) {
+      MessageDigest sha256 = digest("SHA-256");
+      long unused = feed(file, sha256);
+      if (!HexFormat.of().formatHex(sha256.digest()).equals(expected.sha256())) {
         throw new IOException(file + " is damaged: its SHA-256 is not that of the manifest");
       }
     }
@@ -206,17 +208,24 @@ record CheckpointManifest(LogPosition position, List<Entry> files) {
   static Entry entry(String path, Path file) throws IOException {
     MessageDigest sha256 = digest("SHA-256");
     MessageDigest md5 = digest("MD5");
+    long size = feed(file, sha256, md5);
+    HexFormat hex = HexFormat.of();
+    return new Entry(path, size, hex.formatHex(sha256.digest()), hex.formatHex(md5.digest()));
+  }
+
+  /** Reads the file once for all digests; returns its length. */
+  private static long feed(Path file, MessageDigest... digests) throws IOException {
     long size = 0;
     byte[] buffer = new byte[BUFFER_BYTES];
     try (InputStream in = Files.newInputStream(file)) {
       for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-        sha256.update(buffer, 0, n);
-        md5.update(buffer, 0, n);
+        for (MessageDigest digest : digests) {
+          digest.update(buffer, 0, n);
+        }
         size += n;
       }
     }
-    HexFormat hex = HexFormat.of();
-    return new Entry(path, size, hex.formatHex(sha256.digest()), hex.formatHex(md5.digest()));
+    return size;
   }
 
   private static List<Path> regularFiles(Path dir) throws IOException {
