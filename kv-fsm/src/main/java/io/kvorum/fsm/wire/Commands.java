@@ -132,6 +132,12 @@ public final class Commands {
    * @throws MalformedCommandException if it is no command
    */
   public static Command decode(ByteString bytes) {
+    Command puts = PlainPuts.decode(bytes);
+    return puts == null ? decodeAny(bytes) : puts;
+  }
+
+  /** As {@link #decode}, through protobuf's messages. */
+  static Command decodeAny(ByteString bytes) {
     CommandProto command = parse(bytes);
     if (command.getVersion() > VERSION || command.getVersion() < 0) {
       throw new NewerCommandException(

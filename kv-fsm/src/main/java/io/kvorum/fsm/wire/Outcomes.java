@@ -10,23 +10,89 @@ import io.kvorum.fsm.wire.WireProto.OutcomeProto;
 import io.kvorum.fsm.wire.WireProto.OutcomesRecordProto;
 import io.kvorum.fsm.wire.WireProto.UnmetProto;
 import io.kvorum.fsm.wire.WireProto.UpdatedProto;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 
 /** Encodes and decodes outcomes: in replies, and in the records of sessions. */
 public final class Outcomes {
+
+  private static final int COMMITTED_BYTES = 1 + Long.BYTES;
 
   private Outcomes() {}
 
   /** The bytes of the outcomes that a session remembers, by their sequences. */
   public static byte[] encode(SortedMap<Long, Outcome.Duplicate> remembered) {
-    OutcomesRecordProto.Builder record = OutcomesRecordProto.newBuilder();
-    remembered.forEach(
-        (sequence, outcome) -> record.addSequences(sequence).addOutcomes(toProto(outcome)));
-    return record.build().toByteArray();
+    // The bytes of an OutcomesRecordProto without its builders: each replica does this for each
+    // put.
+    int sequenceBytes = 0;
+    int outcomeBytes = 0;
+    for (Map.Entry<Long, Outcome.Duplicate> one : remembered.entrySet()) {
+      sequenceBytes += CodedOutputStream.computeUInt64SizeNoTag(one.getKey());
+      outcomeBytes += framed(size(one.getValue()));
+    }
+    byte[] record = new byte[remembered.isEmpty() ? 0 : framed(sequenceBytes) + outcomeBytes];
+    CodedOutputStream out = CodedOutputStream.newInstance(record);
+    try {
+      if (!remembered.isEmpty()) {
+        frame(out, OutcomesRecordProto.SEQUENCES_FIELD_NUMBER, sequenceBytes);
+      }
+      for (long sequence : remembered.keySet()) {
+        out.writeUInt64NoTag(sequence);
+      }
+      for (Outcome.Duplicate outcome : remembered.values()) {
+        frame(out, OutcomesRecordProto.OUTCOMES_FIELD_NUMBER, size(outcome));
+        write(out, outcome);
+      }
+      out.checkNoSpaceLeft();
+    } catch (IOException e) {
+      throw new UncheckedIOException("writing to an array", e);
+    }
+    return record;
+  }
+
+  private static int size(Outcome.Duplicate duplicate) {
+    int earlier =
+        duplicate.earlier() instanceof Outcome.Committed
+            ? COMMITTED_BYTES
+            : toProto(duplicate.earlier()).getSerializedSize();
+    long term = duplicate.position().term();
+    long index = duplicate.position().index();
+    return framed(earlier)
+        + (term == 0 ? 0 : 1 + CodedOutputStream.computeUInt64SizeNoTag(term))
+        + (index == 0 ? 0 : 1 + CodedOutputStream.computeUInt64SizeNoTag(index));
+  }
+
+  private static void write(CodedOutputStream out, Outcome.Duplicate duplicate) throws IOException {
+    if (duplicate.earlier() instanceof Outcome.Committed committed) {
+      frame(out, DuplicateProto.EARLIER_FIELD_NUMBER, COMMITTED_BYTES);
+      out.writeFixed64(OutcomeProto.COMMITTED_TS_FIELD_NUMBER, committed.commitTs());
+    } else {
+      out.writeMessage(DuplicateProto.EARLIER_FIELD_NUMBER, toProto(duplicate.earlier()));
+    }
+    if (duplicate.position().term() != 0) {
+      out.writeUInt64(DuplicateProto.TERM_FIELD_NUMBER, duplicate.position().term());
+    }
+    if (duplicate.position().index() != 0) {
+      out.writeUInt64(DuplicateProto.INDEX_FIELD_NUMBER, duplicate.position().index());
+    }
+  }
+
+  /* All tags of the record take one byte. */
+  private static int framed(int bytes) {
+    return 1 + CodedOutputStream.computeUInt32SizeNoTag(bytes) + bytes;
+  }
+
+  private static void frame(CodedOutputStream out, int field, int bytes) throws IOException {
+    out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    out.writeUInt32NoTag(bytes);
   }
 
   /**

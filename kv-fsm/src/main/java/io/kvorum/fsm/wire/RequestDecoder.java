@@ -67,10 +67,16 @@ final class RequestDecoder {
     }
     NextProto next = request.getNext();
     checkKnown(next, "next sequence");
+    return following(before, next.getSkipped(), next.getAcknowledgedMore(), inner);
+  }
+
+  /** A request whose number is given as the step from the one before. */
+  static Request.Once following(
+      Request.Once before, long skipped, long acknowledgedMore, Request inner) {
     return new Request.Once(
         before.session(),
-        before.sequence() + 1 + next.getSkipped(),
-        before.acknowledgedBelow() + next.getAcknowledgedMore(),
+        before.sequence() + 1 + skipped,
+        before.acknowledgedBelow() + acknowledgedMore,
         inner);
   }
 

@@ -27,11 +27,13 @@ class WireFuzzTest {
             .toByteArray();
     byte[] newer = write.clone();
     newer[1] = 9;
+    Request put = new Request.Write(List.of(Mutation.put(KEY, KEY)));
     return Stream.of(
         write,
         Commands.stamp(Commands.deletePrefix(KEY), 77, 1).toByteArray(),
         Arrays.copyOf(write, write.length - 1),
         newer,
+        CommandPart.once(Commands.request(put), 7, 2, 1).command().toByteArray(),
         new byte[] {8, 1});
   }
 
@@ -45,6 +47,8 @@ class WireFuzzTest {
       assertThat(e).hasMessageContaining("command");
       return;
     }
+    assertThat(Commands.of(command.requests()))
+        .isEqualTo(Commands.of(Commands.decodeAny(ByteString.copyFrom(bytes)).requests()));
     ByteString again =
         Commands.stamp(Commands.of(command.requests()), command.clockHint(), command.level());
     // Requests hold arrays: what they encode to says whether they are the same.

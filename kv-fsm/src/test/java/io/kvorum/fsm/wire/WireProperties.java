@@ -8,9 +8,12 @@ import io.kvorum.api.ConflictKind;
 import io.kvorum.api.LogPosition;
 import io.kvorum.api.Mutation;
 import io.kvorum.fsm.interpret.Universe;
+import io.kvorum.fsm.wire.WireProto.OutcomesRecordProto;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -149,5 +152,31 @@ final class WireProperties {
     Reply reply = new Reply(new LogPosition(term, index), alreadyApplied, outcomes);
 
     assertThat(Replies.decode(Replies.encode(reply))).isEqualTo(reply);
+  }
+
+  /* Replicas of earlier releases write the record with protobuf, and must hold the same bytes. */
+  @Property(tries = 500)
+  void rememberedOutcomesHaveTheBytesOfTheirMessage(
+      @ForAll long seed, @ForAll @IntRange(max = 40) int count) {
+    SplittableRandom random = new SplittableRandom(seed);
+    SortedMap<Long, Outcome.Duplicate> remembered = new TreeMap<>();
+    for (int i = 0; i < count; i++) {
+      Outcome earlier =
+          random.nextBoolean()
+              ? new Outcome.Committed(ofAnyLength(random))
+              : new Outcome.Invalid("x".repeat(random.nextInt(300)));
+      LogPosition position = new LogPosition(ofAnyLength(random), ofAnyLength(random));
+      remembered.put(ofAnyLength(random), new Outcome.Duplicate(earlier, position));
+    }
+    OutcomesRecordProto.Builder message = OutcomesRecordProto.newBuilder();
+    remembered.forEach(
+        (sequence, outcome) ->
+            message.addSequences(sequence).addOutcomes(Outcomes.toProto(outcome).getDuplicate()));
+
+    assertThat(Outcomes.encode(remembered)).isEqualTo(message.build().toByteArray());
+  }
+
+  private static long ofAnyLength(SplittableRandom random) {
+    return random.nextLong(Long.MAX_VALUE) >>> random.nextInt(Long.SIZE);
   }
 }
