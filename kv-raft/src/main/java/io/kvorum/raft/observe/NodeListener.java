@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * Is notified of events on a replica that its owner may have to act on.
  *
- * <p>One thread makes all these calls, one after the other. A listener that is slow, or throws,
+ * <p>These calls come one after the other, on Kvorum's threads. A listener that is slow, or throws,
  * delays only itself. The listener is told the present state, and misses a state that has passed
  * before its turn came. The listener may call the replica, and may close it.
  */

@@ -4,6 +4,7 @@ package io.kvorum.raft.internal.blob;
 import io.kvorum.api.TryLaterException;
 import io.kvorum.fsm.wire.Blob;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -13,8 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -41,7 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the blobs on this node in step with the stores of its groups: fetches missing blobs, and
- * deletes garbage blobs. Runs on its own thread.
+ * deletes garbage blobs.
  */
 public final class BlobRepair implements AutoCloseable {
 
@@ -62,11 +61,10 @@ public final class BlobRepair implements AutoCloseable {
   private final long deleteNanos;
   private final Scheduler scheduler;
   private final Map<String, BlobUser> users = new ConcurrentHashMap<>();
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final Semaphore woken = new Semaphore(0);
-  private final Thread thread;
+  private final Worker worker;
+  private volatile boolean isStarted;
 
-  // Confined to the repair thread.
+  // Confined to the worker.
   private Set<String> unwanted = Set.of(); // by the first scan of a round
   private Set<String> closedBefore = Set.of();
   private long pollingNanos; // in this turn
@@ -92,12 +90,13 @@ public final class BlobRepair implements AutoCloseable {
     this.fetchNanos = fetchEvery.toNanos();
     this.deleteNanos = deleteAfter.toNanos();
     this.polledNanos = scheduler.nanos() - deleteNanos;
-    this.thread = scheduler.thread("kvorum-" + node + "-parts", this::run);
+    this.worker = scheduler.worker(this::run);
   }
 
-  /** Starts the thread; call once. */
+  /** Begins the turns; call once. */
   public void start() {
-    thread.start();
+    isStarted = true;
+    worker.start();
   }
 
   /** Takes care of the blobs of a group from now on. */
@@ -114,17 +113,20 @@ public final class BlobRepair implements AutoCloseable {
 
   /** Has the next search for missing blobs begin soon. */
   public void wake() {
-    woken.release();
+    if (isStarted) {
+      worker.start();
+    }
   }
 
   private void run() {
-    boolean isOpen = true;
-    while (isOpen) {
-      pollingNanos = 0;
-      users.values().forEach(user -> attempt(() -> fetchMissing(user)));
-      attempt(this::deleteUnwanted);
-      long pause = Math.min(fetchNanos, deleteNanos);
-      isOpen = rest(pollingNanos) && doze(Math.max(pause, REST * pollingNanos));
+    if (worker.isStopping()) {
+      return;
+    }
+    pollingNanos = 0;
+    users.values().forEach(user -> attempt(() -> fetchMissing(user)));
+    attempt(this::deleteUnwanted);
+    if (rest(pollingNanos)) { // also before a turn for which it is woken
+      worker.startAfter(Math.max(Math.min(fetchNanos, deleteNanos), REST * pollingNanos));
     }
   }
 
@@ -153,23 +155,8 @@ public final class BlobRepair implements AutoCloseable {
 
   /* Returns whether the repair continues. */
   private boolean rest(long nanos) {
-    try {
-      return !closing.await(nanos, TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      return false;
-    }
-  }
-
-  /* Like rest, but can be woken early. */
-  private boolean doze(long nanos) {
-    try {
-      if (woken.tryAcquire(nanos, TimeUnit.NANOSECONDS)) {
-        woken.drainPermits();
-      }
-      return closing.getCount() > 0;
-    } catch (InterruptedException e) {
-      return false;
-    }
+    worker.rest(nanos, TimeUnit.NANOSECONDS);
+    return !worker.isStopping();
   }
 
   // ---- missing blobs ---------------------------------------------------------------------------
@@ -268,12 +255,7 @@ public final class BlobRepair implements AutoCloseable {
 
   @Override
   public void close() {
-    closing.countDown();
-    wake();
-    try {
-      thread.join(CLOSE_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    worker.stop();
+    boolean unused = worker.awaitEnd(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
   }
 }

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 /**
  * Asks the other replicas for their clocks, every ten seconds. In the first ten seconds, each turn
  * asks the replicas that have not answered yet, so that a replica knows their clocks when it begins
- * to lead. One thread; never blocks.
+ * to lead. One turn at a time; never blocks.
  */
 public final class ClockQuestions {
 
@@ -44,11 +44,11 @@ public final class ClockQuestions {
   /** Takes a turn: asks if it is time, and compares the known clocks. */
   public void turn() {
     long now = ticker.nanos();
-    if (now - asked >= PERIOD_NANOS) {
-      asked = now;
-      others.get().forEach(this::ask);
-    } else if (now - begun < PERIOD_NANOS) {
+    if (now - begun < PERIOD_NANOS) {
       others.get().stream().filter(replica -> !answered.contains(replica)).forEach(this::ask);
+    } else if (Math.floorDiv(now, PERIOD_NANOS) != Math.floorDiv(asked, PERIOD_NANOS)) {
+      asked = now; // all groups of a node ask in the same turn
+      others.get().forEach(this::ask);
     }
     clock.compare();
   }

@@ -26,6 +26,7 @@ import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Worker;
 import io.kvorum.raft.internal.shard.Sharding;
 import java.time.Duration;
 import java.util.Collection;
@@ -41,7 +42,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -51,8 +51,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides which replicas of further groups this node starts and deletes, and has the leaders of
- * groups take steps. Calls by hand run in the caller's thread. All other work runs in rounds on one
- * thread. A round begins with a new view, so any step may fail or be cut short. Thread-safe.
+ * groups take steps. Calls by hand run in the caller's thread. All other work runs in rounds, one
+ * at a time. A round begins with a new view, so any step may fail or be cut short. Thread-safe.
  */
 public final class Reconciler {
 
@@ -69,7 +69,7 @@ public final class Reconciler {
   private final Replicas replicas;
   private final Sharding sharding;
   private final ClusterMonitor monitor;
-  private final ExecutorService thread;
+  private final Worker rounds;
   private final SortedMap<String, Long> counts = new ConcurrentSkipListMap<>();
   private volatile boolean closed;
   private volatile @Nullable ClusterView newest;
@@ -89,7 +89,7 @@ public final class Reconciler {
     this.sharding = sharding;
     this.monitor = new ClusterMonitor(context, replicas, sharding);
     this.planner = new Planner(scheduler, first, sharding, monitor);
-    this.thread = scheduler.pool("kvorum-" + context.id() + "-reconciler", 1);
+    this.rounds = scheduler.worker(this::round);
     this.leaderMoves = new LeaderMoves(context.settings().electionMax(), scheduler);
     this.routesFollowedAt = scheduler.nanos();
     Stream.of(Step.Kind.values()).forEach(kind -> counts.put(countedAs(kind), 0L));
@@ -103,13 +103,13 @@ public final class Reconciler {
   /** Begins the rounds, once the replicas in the directory were started. */
   public void start() {
     monitor.start();
-    begin();
+    rounds.start();
   }
 
   /** Breaks off the round. A replica that is being started or deleted is not disturbed. */
-  public synchronized void close() {
+  public void close() {
     closed = true;
-    var unused = thread.shutdownNow();
+    rounds.breakOff();
   }
 
   /** The view of the last round; empty unless this node plans. */
@@ -134,12 +134,6 @@ public final class Reconciler {
 
   // ---- rounds ----------------------------------------------------------------------------------
 
-  private synchronized void begin() {
-    if (!closed) {
-      thread.execute(this::round);
-    }
-  }
-
   private void round() {
     if (closed || !first.health().live().isYes()) {
       return;
@@ -149,8 +143,7 @@ public final class Reconciler {
       attempt("planning", this::reconcile);
     } finally {
       long pause = isPlaced() ? context.settings().electionMin().toNanos() / 2 : SLOWEST_NANOS;
-      scheduler.later(
-          Math.min(pause, monitor.waitsForView() ? SOON_NANOS : SLOWEST_NANOS), this::begin);
+      rounds.startAfter(Math.min(pause, monitor.waitsForView() ? SOON_NANOS : SLOWEST_NANOS));
     }
   }
 

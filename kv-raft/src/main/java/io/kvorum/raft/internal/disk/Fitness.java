@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +60,7 @@ public final class Fitness {
   private final Group group;
   private final DiskReserve reserve;
   private final Supplier<Optional<String>> damage;
-  private final List<DiskWaits> waits;
+  private final DiskWaits[] waits;
   private final long tickMillis;
 
   // Guarded by this.
@@ -85,7 +86,7 @@ public final class Fitness {
     this.group = group;
     this.reserve = reserve;
     this.damage = damage;
-    this.waits = writers.stream().map(DiskWaits::new).toList();
+    this.waits = writers.stream().map(DiskWaits::new).toArray(DiskWaits[]::new);
     this.tickMillis = Math.max(electionMillis, SHORTEST_TIMEOUT_MILLIS) / DiskWaits.TIMEOUT;
   }
 
@@ -98,7 +99,8 @@ public final class Fitness {
 
   /** Why this replica should not lead; empty if it may. */
   public synchronized Optional<String> unfit() {
-    return lowSpace().or(this::slowOrDamaged);
+    Optional<String> low = lowSpace();
+    return low.isPresent() ? low : slowOrDamaged();
   }
 
   /**
@@ -129,15 +131,25 @@ public final class Fitness {
 
   /** The longest recent wait for the disk. */
   public synchronized long waitMillis() {
-    return tickMillis * waits.stream().mapToInt(DiskWaits::longest).max().orElse(0);
+    return tickMillis * Stream.of(waits).mapToInt(DiskWaits::longest).max().orElse(0);
   }
 
+  /* No streams on the path of a tick: each group of a node takes it several times a second. */
   private boolean isSlow() {
-    return waits.stream().mapToInt(DiskWaits::slow).sum() >= SLOW_TICKS;
+    int ticks = 0;
+    for (DiskWaits writer : waits) {
+      ticks += writer.slow();
+    }
+    return ticks >= SLOW_TICKS;
   }
 
   private boolean hangs() {
-    return waits.stream().anyMatch(writer -> writer.current() >= HANGING_TICKS);
+    for (DiskWaits writer : waits) {
+      if (writer.current() >= HANGING_TICKS) {
+        return true;
+      }
+    }
+    return false;
   }
 
   void tick(long nowMillis) {
@@ -161,7 +173,9 @@ public final class Fitness {
     // A late tick says that the process lacks the processor, and its writers may lack it too.
     boolean punctual = nowMillis - tickedMillis < 2 * tickMillis;
     tickedMillis = nowMillis;
-    waits.forEach(writer -> writer.tick(punctual));
+    for (DiskWaits writer : waits) {
+      writer.tick(punctual);
+    }
     outpaced &= isSlow();
     othersAreFit &= reserve.isLow();
 

@@ -3,6 +3,7 @@ package io.kvorum.raft.internal.disk;
 
 import io.kvorum.raft.internal.blob.BlobStore;
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Worker;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,17 +14,16 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** Verifies all files of a node, one after the other, round after round. Thread-safe. */
-public final class Scrubber {
+public final class Scrubber implements AutoCloseable {
 
   private static final long BYTES_PER_SECOND = 8L << 20;
 
   private final Scheduler scheduler;
+  private final Worker worker;
 
   /** A shorter file costs the disk as much as one of this length. */
   private static final long LEAST_BYTES = 64L << 10;
@@ -49,23 +49,21 @@ public final class Scrubber {
   private final Deque<LongSupplier> checks = new ArrayDeque<>();
   private long roundNanos;
 
-  /**
-   * Begins with the blobs of large values, and reads on their threads. Scrubbing ends with the
-   * timer.
-   */
-  public static Scrubber start(Scheduler scheduler, BlobStore store, ExecutorService threads) {
+  /** Begins with the blobs of large values. */
+  public static Scrubber start(Scheduler scheduler, BlobStore store) {
     Scrubber scrubber = new Scrubber(scheduler);
     scrubber.add(
         () ->
             store.find(hash -> true).stream()
                 .<LongSupplier>map(hash -> () -> store.verify(hash))
                 .toList());
-    scrubber.stepAfter(SHORTEST_PAUSE_NANOS, scheduler, threads);
+    scrubber.worker.startAfter(SHORTEST_PAUSE_NANOS);
     return scrubber;
   }
 
   Scrubber(Scheduler scheduler) {
     this.scheduler = scheduler;
+    this.worker = scheduler.worker(this::run);
   }
 
   void add(Owner owner) {
@@ -76,8 +74,14 @@ public final class Scrubber {
     owners.remove(owner);
   }
 
-  private void stepAfter(long nanos, Scheduler scheduler, Executor threads) {
-    scheduler.later(nanos, () -> threads.execute(() -> stepAfter(step(), scheduler, threads)));
+  private void run() {
+    worker.startAfter(step());
+  }
+
+  /** Waits for the file that is being verified. */
+  @Override
+  public void close() {
+    worker.close();
   }
 
   /** Verifies the next file; returns the pause before the next step, in nanoseconds. */

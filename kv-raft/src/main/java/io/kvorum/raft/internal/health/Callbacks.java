@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.health;
 
 import io.kvorum.raft.internal.runtime.Scheduler;
+import io.kvorum.raft.internal.runtime.Worker;
 import io.kvorum.raft.internal.submit.DiskReserve;
 import io.kvorum.raft.observe.NodeListener;
 import java.util.HashMap;
@@ -15,13 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls a user's listener, in a thread that does nothing else. The thread compares the current
- * state with the state that it last reported, so no events queue up behind a slow listener.
+ * Calls a user's listener, one call at a time. Each run compares the current state with the state
+ * that was last reported, so no events queue up behind a slow listener.
  */
 public final class Callbacks implements AutoCloseable {
 
   /** A full disk and a lost leader raise no event, so they are polled. */
-  private static final long POLL_MILLIS = 1_000;
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
 
@@ -29,16 +30,16 @@ public final class Callbacks implements AutoCloseable {
   private final Supplier<Optional<String>> leader;
   private final DiskReserve reserve;
   private final Supplier<Optional<Throwable>> failure;
-  private final Thread thread;
+  private final Worker worker;
   private final Scheduler scheduler;
   private final Supplier<? extends Map<String, Throwable>> groups;
   private final Supplier<? extends Map<String, String>> groupLeaders;
 
-  // Guarded by this.
-  private boolean woken;
-  private boolean closed;
+  private volatile boolean isStarted;
+  private volatile boolean closed;
 
-  // Confined to the listener's thread: the state that was last reported.
+  // Confined to the worker: the state that was last reported.
+  private boolean hasEnded;
   private Optional<String> reportedLeader = Optional.empty();
   private boolean reportedLow;
   private final Map<String, Throwable> reportedGroups = new HashMap<>();
@@ -66,52 +67,53 @@ public final class Callbacks implements AutoCloseable {
     this.reserve = reserve;
     this.failure = failure;
     this.scheduler = scheduler;
-    this.thread = scheduler.thread("kvorum-" + node + "-listener", this::run);
+    this.worker = scheduler.worker(this::run);
   }
 
-  /** Starts the thread; call once. */
+  /** Begins the calls; call once. */
   public void start() {
-    thread.start();
+    isStarted = true;
+    worker.start();
+    scheduler.every(POLL_NANOS, worker::start);
   }
 
   /** Something may have changed. Does not wait. */
-  public synchronized void wake() {
-    woken = true;
-    notifyAll();
+  public void wake() {
+    if (isStarted) {
+      worker.start();
+    }
   }
 
   /** Whether the calling thread runs the listener. */
   public boolean isOwn() {
-    return Thread.currentThread() == thread;
+    return worker.isOwn();
   }
 
-  /** The listener gets no further call after the current one. Does not wait for that call. */
+  /**
+   * After the current call the listener is told nothing more but a failure that has happened by
+   * now. Does not wait for that.
+   */
   @Override
-  public synchronized void close() {
+  public void close() {
     closed = true;
-    notifyAll();
+    wake();
+    worker.stop();
   }
 
   private void run() {
-    while (true) {
-      Optional<Throwable> reason = failure.get();
-      if (reason.isPresent()) {
-        tell(() -> listener.failed(reason.get()));
-        return;
-      } else if (isClosed()) {
-        return;
-      }
+    if (hasEnded) {
+      return;
+    }
+    Optional<Throwable> reason = failure.get();
+    hasEnded = reason.isPresent() || closed;
+    reason.ifPresent(why -> tell(() -> listener.failed(why)));
+    if (!hasEnded) {
       tellLeader(leader.get());
       reserve.poll();
       tellDisk(reserve.isLow());
       tellGroupLeaders(groupLeaders.get());
       tellGroups(groups.get());
-      awaitNext();
     }
-  }
-
-  private synchronized boolean isClosed() {
-    return closed;
   }
 
   private void tellLeader(Optional<String> now) {
@@ -126,7 +128,7 @@ public final class Callbacks implements AutoCloseable {
     names.addAll(now.keySet());
     for (String name : names) {
       Optional<String> leads = Optional.ofNullable(now.get(name));
-      if (!leads.equals(Optional.ofNullable(reportedLeaders.get(name))) && !isClosed()) {
+      if (!leads.equals(Optional.ofNullable(reportedLeaders.get(name))) && !closed) {
         tell(() -> listener.groupLeaderChanged(name, leads));
       }
     }
@@ -157,21 +159,5 @@ public final class Callbacks implements AutoCloseable {
     } catch (Throwable e) { // of a user, and nothing depends on it
       LOG.warn("a listener of this replica threw", e);
     }
-  }
-
-  private synchronized void awaitNext() {
-    long end = scheduler.nanos() + TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS);
-    while (!woken && !closed) {
-      long millis = TimeUnit.NANOSECONDS.toMillis(end - scheduler.nanos());
-      if (millis <= 0) {
-        break;
-      }
-      try {
-        wait(millis);
-      } catch (InterruptedException e) {
-        break; // by the listener itself: it means its own call, and that is over
-      }
-    }
-    woken = false;
   }
 }

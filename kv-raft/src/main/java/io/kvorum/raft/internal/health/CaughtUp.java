@@ -83,7 +83,7 @@ public final class CaughtUp {
 
   /** Keeps the answer up to date, until the timer is closed. */
   public void start(Scheduler scheduler) {
-    scheduler.later(
+    scheduler.atNextTick(
         goal.get() == UNKNOWN ? SOON_NANOS : POLL_NANOS,
         () -> {
           try {

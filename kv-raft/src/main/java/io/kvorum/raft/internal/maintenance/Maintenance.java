@@ -17,13 +17,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that polls for work that becomes due as time passes. If this replica leads, its
- * proposals bypass the bounds for users' writes and the disk's reserve. They are small, few at a
- * time, and give a full disk space again.
+ * Polls for work that becomes due as time passes. If this replica leads, its proposals bypass the
+ * bounds for users' writes and the disk's reserve. They are small, few at a time, and give a full
+ * disk space again.
  */
 public final class Maintenance implements AutoCloseable {
 
@@ -36,9 +38,17 @@ public final class Maintenance implements AutoCloseable {
   private static final Duration LONGEST_PERIOD = Duration.ofSeconds(10);
   private static final int PERIODS_PER_RETENTION = 32;
   private static final long PROPOSAL_SECONDS = 60;
+  private static final long QUIET_MILLIS = 5_000;
+
+  /**
+   * Nothing is due for {@link #QUIET_MILLIS} from a time of the group's clock on, unless an entry
+   * is applied or the replica's role changes.
+   */
+  private record Quiet(long index, boolean leads, long fromMillis) {}
 
   private final RaftGroup server;
   private final OutageGate log;
+  private final LongSupplier applied;
   private final GroupClock clock;
   private final ClockQuestions clocks;
   private final MaintenancePlan due;
@@ -49,26 +59,31 @@ public final class Maintenance implements AutoCloseable {
   private final Worker worker;
   private final Scheduler scheduler;
 
-  // Confined to the maintenance thread.
+  private volatile @Nullable Quiet quiet;
+
+  // Confined to the worker.
   private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
   private long nextRaise;
 
   /**
    * @param log proposes a command on this replica
+   * @param applied the index of the last entry that the store has applied; never blocks
    * @param retention how long old versions can be read
-   * @param failed called when the store fails during maintenance; the thread has ended then
+   * @param failed called when the store fails during maintenance; the maintenance has ended then
    */
   public Maintenance(
       RaftGroup server,
       OutageGate log,
       PeerLinks links,
       CheckpointableStore store,
+      LongSupplier applied,
       GroupClock clock,
       Duration retention,
       Consumer<Throwable> failed,
       Scheduler scheduler) {
     this.server = server;
     this.log = log;
+    this.applied = applied;
     this.clock = clock;
     this.scheduler = scheduler;
     this.clocks = new ClockQuestions(clock, server::others, links, scheduler);
@@ -77,13 +92,14 @@ public final class Maintenance implements AutoCloseable {
     this.collection = new GarbageCollection(store, this::rest, scheduler);
     this.failed = failed;
     this.periodNanos = period(retention).toNanos();
-    this.worker = scheduler.worker("kvorum-" + server.self() + "-upkeep", this::run);
+    this.worker = scheduler.worker(this::run);
   }
 
-  /** Starts the thread; call once. */
+  /** Starts the polling; call once. */
   public void start() {
     nextRaise = scheduler.nanos();
-    worker.start();
+    clocks.turn();
+    scheduler.every(POLL_PERIOD.toNanos(), this::poll);
   }
 
   /**
@@ -98,24 +114,53 @@ public final class Maintenance implements AutoCloseable {
     return part.compareTo(LONGEST_PERIOD) > 0 ? LONGEST_PERIOD : part;
   }
 
+  /* On the timer, so it leaves the store alone. */
+  private void poll() {
+    if (worker.isStopping()) {
+      return;
+    }
+    clocks.turn();
+    Quiet known = quiet;
+    long millis = clock.millis();
+    if (known == null
+        || known.index() != applied.getAsLong()
+        || known.leads() != server.isReadyLeader()
+        || millis < known.fromMillis()
+        || millis >= known.fromMillis() + QUIET_MILLIS) {
+      worker.start();
+    }
+  }
+
   private void run() {
     try {
-      long next = scheduler.nanos() + POLL_PERIOD.toNanos();
-      clocks.turn();
-      while (!rested(next - scheduler.nanos())) {
-        clocks.turn();
-        boolean unfinished = propose();
-        next = scheduler.nanos() + (unfinished ? SHORTEST_PERIOD : POLL_PERIOD).toNanos();
-        long until = next;
-        if (!collection.run(() -> worker.isStopping() || scheduler.nanos() - until >= 0)) {
-          LOG.trace("the collection goes on after the next look");
-        }
+      if (!worker.isStopping()) {
+        look();
       }
     } catch (RuntimeException | Error e) {
       if (!worker.isStopping()) {
+        worker.stop();
         failed.accept(e);
       }
     }
+  }
+
+  private void look() {
+    quiet = null;
+    Quiet seen = new Quiet(applied.getAsLong(), server.isReadyLeader(), clock.millis());
+    boolean unfinished = propose(seen.leads());
+    long next = scheduler.nanos() + (unfinished ? SHORTEST_PERIOD : POLL_PERIOD).toNanos();
+    if (!collection.run(() -> worker.isStopping() || scheduler.nanos() - next >= 0)) {
+      worker.start();
+    } else if (unfinished) {
+      worker.startAfter(next - scheduler.nanos());
+    } else if (!seen.leads() || !isDueBy(seen.fromMillis() + QUIET_MILLIS)) {
+      quiet = seen;
+    }
+  }
+
+  /* Without an entry, work that is due stays due. So one look ahead covers the time until then. */
+  private boolean isDueBy(long millis) {
+    return due.at(millis).isPresent() || log.needsEntry(millis);
   }
 
   /**
@@ -123,10 +168,10 @@ public final class Maintenance implements AutoCloseable {
    * read are handled in bounded parts. A watermark is raised once in a period, however much is
    * written.
    */
-  private boolean propose() {
+  private boolean propose(boolean leads) {
     long newest = due.store().lastCommitTs();
     long newestBefore = newestCommits.seen(scheduler.nanos(), newest); // of followers, too
-    if (!server.isReadyLeader()) {
+    if (!leads) {
       return false;
     }
     if (!proposal.isDone()) {
@@ -172,13 +217,7 @@ public final class Maintenance implements AutoCloseable {
     worker.rest(nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Waits; true once the maintenance is closing. */
-  private boolean rested(long nanos) {
-    rest(nanos);
-    return worker.isStopping();
-  }
-
-  /** Ends the thread, and waits until it has; the store must still be open. */
+  /** Ends the maintenance, and waits for that; the store must still be open. */
   @Override
   public void close() {
     worker.close();

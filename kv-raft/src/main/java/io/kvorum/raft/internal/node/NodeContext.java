@@ -105,7 +105,7 @@ public record NodeContext(
         reserve,
         blobs,
         keeper,
-        Scrubber.start(scheduler, blobStore, blobs.threads()),
+        opened.add(Scrubber.start(scheduler, blobStore)),
         new LogBudget(scheduler),
         new WriteBudget(settings.maxRequests(), settings.maxBytes()));
   }

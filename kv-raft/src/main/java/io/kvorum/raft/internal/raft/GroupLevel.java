@@ -270,7 +270,7 @@ public final class GroupLevel {
     if (has(FeatureLevel.NEWEST)) {
       return;
     } else if (limit instanceof Limit.Follow && has(limit.level())) {
-      scheduler.later(FOLLOW_NANOS, this::poll);
+      scheduler.atNextTick(FOLLOW_NANOS, this::poll);
       return;
     }
     CompletableFuture<Void> unused =

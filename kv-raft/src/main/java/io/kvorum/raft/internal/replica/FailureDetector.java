@@ -64,7 +64,7 @@ final class FailureDetector {
 
   /** Starts the polling; call once. Polling ends with the timer. */
   void start() {
-    scheduler.later(periodNanos, this::poll);
+    scheduler.atNextTick(periodNanos, this::poll);
   }
 
   private synchronized void poll() {
@@ -72,7 +72,7 @@ final class FailureDetector {
       links.poll();
       tell(problem());
     } finally {
-      scheduler.later(server.leader().isEmpty() ? periodNanos / 2 : periodNanos, this::poll);
+      scheduler.atNextTick(server.leader().isEmpty() ? periodNanos / 2 : periodNanos, this::poll);
     }
   }
 

@@ -280,6 +280,7 @@ public final class Replica {
             log,
             links,
             state.store(),
+            () -> state.applied().applied().index(),
             state.clock(),
             settings.retention(),
             state.events()::broken,

@@ -12,7 +12,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -247,10 +246,9 @@ public final class PeerLinks implements Peers, AutoCloseable {
   public void poll() {
     network.poll();
     members.get().forEach(this::follow);
+    links.values().forEach(PeerLink::poll);
     // Also the links that only groups without a replica on this node use.
-    Stream.concat(links.values().stream(), shared.values().stream())
-        .distinct()
-        .forEach(PeerLink::poll);
+    shared.values().forEach(PeerLink::poll);
   }
 
   private void follow(String peer, String address) {

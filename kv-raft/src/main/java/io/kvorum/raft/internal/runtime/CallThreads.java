@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -37,6 +38,7 @@ public final class CallThreads implements UserCode {
   private final String node;
   private final Scheduler scheduler;
   private final Set<Runnable> pauses = ConcurrentHashMap.newKeySet();
+  private final List<Worker> workers = new CopyOnWriteArrayList<>();
   private final ExecutorService readers;
   private final UserThreads users;
   private final UserThreads background;
@@ -84,6 +86,13 @@ public final class CallThreads implements UserCode {
   /** Where the library does work that may wait for other nodes; never for code of a user. */
   public Executor background() {
     return this::runInBackground;
+  }
+
+  /** As {@link Scheduler#worker(Runnable)}, for a worker that {@link #end} stops and waits for. */
+  public Worker worker(Runnable task) {
+    Worker worker = scheduler.worker(task);
+    workers.add(worker);
+    return worker;
   }
 
   /* After the end a task finds its group closed, and fails its call. */
@@ -179,10 +188,12 @@ public final class CallThreads implements UserCode {
   public boolean end(long seconds) throws InterruptedException {
     ending = true; // before: a pause that begins now sees it, or is ended here
     pauses.forEach(Runnable::run);
+    workers.forEach(Worker::stop);
     readers.shutdown();
     background.shutdown();
     users.shutdown();
     return readers.awaitTermination(seconds, TimeUnit.SECONDS)
+        && workers.stream().allMatch(worker -> worker.awaitEnd(seconds, TimeUnit.SECONDS))
         && background.awaitTermination(seconds, TimeUnit.SECONDS)
         && users.awaitTermination(seconds, TimeUnit.SECONDS);
   }

@@ -46,6 +46,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
           () -> ThreadLocalRandom.current().nextLong(),
           UUID::randomUUID,
           TaskFailures.ALL,
+          null,
           () -> {});
 
   private static final int THREADS = 2;
@@ -56,6 +57,8 @@ public final class Scheduler implements Ticker, AutoCloseable {
   private final RandomGenerator random;
   private final Supplier<UUID> uuids;
   private final TaskFailures failures;
+  private final UserThreads upkeep;
+  private final boolean ownsUpkeep;
   private final Runnable end;
   private volatile boolean closed;
   private volatile boolean stopping;
@@ -69,6 +72,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
         random,
         () -> new UUID(random.nextLong(), random.nextLong()),
         new TaskFailures(ticker),
+        null,
         () -> {});
   }
 
@@ -79,6 +83,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
       RandomGenerator random,
       Supplier<UUID> uuids,
       TaskFailures failures,
+      @Nullable UserThreads shared,
       Runnable end) {
     this.node = node;
     this.ticker = ticker;
@@ -86,6 +91,11 @@ public final class Scheduler implements Ticker, AutoCloseable {
     this.random = random;
     this.uuids = uuids;
     this.failures = failures;
+    this.upkeep =
+        shared != null
+            ? shared
+            : new UserThreads("kvorum-" + node + "-upkeep", 1, CallThreads.MOST, this);
+    this.ownsUpkeep = shared == null;
     this.end = end;
   }
 
@@ -96,19 +106,19 @@ public final class Scheduler implements Ticker, AutoCloseable {
   public Scheduler open(String owner) {
     TaskFailures own = new TaskFailures(ticker);
     if (this != SYSTEM) {
-      return new Scheduler(owner, ticker, delays, random, uuids, own, () -> {});
+      return new Scheduler(owner, ticker, delays, random, uuids, own, null, () -> {});
     }
     ScheduledThreadPoolExecutor threads =
         new ScheduledThreadPoolExecutor(
             THREADS, task -> thread("kvorum-" + owner + "-timer", task));
     threads.setRemoveOnCancelPolicy(true);
     Delays timer = (task, nanos) -> threads.schedule(task, nanos, TimeUnit.NANOSECONDS);
-    return new Scheduler(owner, ticker, timer, random, uuids, own, threads::shutdownNow);
+    return new Scheduler(owner, ticker, timer, random, uuids, own, null, threads::shutdownNow);
   }
 
   /** A scheduler on the same threads that can be closed alone. */
   public Scheduler share() {
-    return new Scheduler(node, ticker, delays, random, uuids, failures, () -> {});
+    return new Scheduler(node, ticker, delays, random, uuids, failures, upkeep, () -> {});
   }
 
   @Override
@@ -175,9 +185,17 @@ public final class Scheduler implements Ticker, AutoCloseable {
     return Threads.onDemand(task -> thread(name, task));
   }
 
-  /** A thread for a loop that may block; not started yet. */
+  /** A worker with a thread of its own, for a loop; not started yet. */
   public Worker worker(String name, Runnable loop) {
-    return new Worker(thread(name, loop));
+    return new Worker(loop, run -> start(name, run), this);
+  }
+
+  /**
+   * A worker for a task that runs now and then; not started yet. All such workers of a node share
+   * one thread. More are started while a task holds the others up.
+   */
+  public Worker worker(Runnable task) {
+    return new Worker(task, upkeep, this);
   }
 
   /**
@@ -215,11 +233,19 @@ public final class Scheduler implements Ticker, AutoCloseable {
   }
 
   /**
-   * Runs a task again and again, each time after this delay, until this scheduler is closed. An
-   * exception of the task does not end that.
+   * Runs a task at the next multiple of the period on the clock, so that the polls of all groups
+   * share one wake-up. The delay is at least half the period, and at most the whole.
+   */
+  public void atNextTick(long periodNanos, Runnable task) {
+    later(Math.max(periodNanos / 2, periodNanos - Math.floorMod(nanos(), periodNanos)), task);
+  }
+
+  /**
+   * Runs a task {@linkplain #atNextTick at each tick} of the period, until this scheduler is
+   * closed. An exception of the task does not end that.
    */
   public void every(long nanos, Runnable task) {
-    later(
+    atNextTick(
         nanos,
         () -> {
           try {
@@ -279,6 +305,9 @@ public final class Scheduler implements Ticker, AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    if (ownsUpkeep) {
+      upkeep.end();
+    }
     end.run();
   }
 }

@@ -30,7 +30,8 @@ import java.util.stream.Stream;
  * The threads on which code of users runs: the dependents of the futures of asynchronous calls, the
  * bodies of asynchronous transactions, the subscribers of watches. A few threads serve all this
  * code while it is quick. When the code waits or is slow, more threads are started, up to a bound;
- * they end when they are idle.
+ * they end when they are idle. A node's {@linkplain Scheduler#worker(Runnable) background work} has
+ * such a pool of its own.
  */
 public final class UserThreads extends ThreadPoolExecutor {
 
@@ -46,7 +47,7 @@ public final class UserThreads extends ThreadPoolExecutor {
 
   /**
    * @param name what the threads are called, with a number behind it
-   * @param few how many there are while none is held up
+   * @param few how many there are at most while none is held up
    * @param most how many there are at most
    */
   public UserThreads(String name, int few, int most, Scheduler scheduler) {
@@ -65,6 +66,7 @@ public final class UserThreads extends ThreadPoolExecutor {
     this.most = most;
     this.scheduler = scheduler;
     this.threads = threads;
+    allowCoreThreadTimeOut(true);
   }
 
   /** Whether this is called by one of these threads. */
@@ -96,6 +98,12 @@ public final class UserThreads extends ThreadPoolExecutor {
     } catch (RejectedExecutionException e) {
       return Stream.concat(first.stream().filter(this::remove), Stream.of(last)).toList();
     }
+  }
+
+  /** Ends the pool without the timer's help: each task that is still queued gets a thread. */
+  void end() {
+    grow(most);
+    shutdown();
   }
 
   private void watch() {

@@ -2,30 +2,90 @@
 package io.kvorum.raft.internal.runtime;
 
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A thread for a loop that may block. It is asked to stop and is never interrupted, because an
- * interrupt closes the file channels that it uses. The loop must end once {@link #isStopping} is
- * true. Thread-safe.
+ * Runs a task that may block, one run at a time, and holds a thread only during a run. The task is
+ * asked to stop and not interrupted, because an interrupt closes the file channels that it uses. It
+ * must end soon once {@link #isStopping} is true. A run that throws is logged. Thread-safe.
  */
 public final class Worker implements AutoCloseable {
 
   private static final long CLOSE_SECONDS = 30;
 
   private final CountDownLatch stopping = new CountDownLatch(1);
-  private final Thread thread;
+  private final Runnable task;
+  private final Executor threads;
+  private final Scheduler scheduler;
 
-  Worker(Thread thread) {
-    this.thread = thread;
+  // Guarded by this.
+  private CountDownLatch ended = new CountDownLatch(0);
+  private @Nullable Thread runner;
+  private boolean isDue;
+  private @Nullable Future<?> alarm;
+
+  Worker(Runnable task, Executor threads, Scheduler scheduler) {
+    this.task = task;
+    this.threads = threads;
+    this.scheduler = scheduler;
   }
 
-  /** Starts the thread; call once. */
-  public void start() {
-    thread.start();
+  /** Has the task run soon; during a run, once more after it. Does nothing after {@link #stop}. */
+  public synchronized void start() {
+    if (isStopping()) {
+      return;
+    }
+    isDue = true;
+    if (ended.getCount() == 0) {
+      try {
+        threads.execute(this::run);
+        ended = new CountDownLatch(1);
+      } catch (RejectedExecutionException e) {
+        stop(); // the node has closed
+      }
+    }
   }
 
-  /** Pauses the loop for the given time, or until it is asked to stop. */
+  /** Calls {@link #start} once the time has passed, in the place of an earlier such call. */
+  public synchronized void startAfter(long nanos) {
+    if (alarm != null) {
+      alarm.cancel(false);
+    }
+    alarm = isStopping() ? null : scheduler.after(nanos, this::start);
+  }
+
+  private void run() {
+    while (beginsRun()) {
+      try {
+        task.run();
+      } catch (RuntimeException | Error e) {
+        Thread thread = Thread.currentThread();
+        thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+      }
+    }
+  }
+
+  private synchronized boolean beginsRun() {
+    boolean unused = Thread.interrupted(); // that was meant for the last run
+    boolean begins = isDue;
+    isDue = false;
+    runner = begins ? Thread.currentThread() : null;
+    if (!begins) {
+      ended.countDown();
+    }
+    return begins;
+  }
+
+  /** Whether the calling thread runs the task. */
+  public synchronized boolean isOwn() {
+    return runner == Thread.currentThread();
+  }
+
+  /** Pauses the task for the given time, or until it is asked to stop. */
   public void rest(long time, TimeUnit unit) {
     try {
       boolean unused = stopping.await(time, unit);
@@ -34,31 +94,43 @@ public final class Worker implements AutoCloseable {
     }
   }
 
-  /** Whether the loop was asked to stop. */
+  /** Whether the task was asked to stop. */
   public boolean isStopping() {
     return stopping.getCount() == 0;
   }
 
-  /** Asks the loop to stop, and does not wait for it. */
-  public void stop() {
+  /** Asks the task to stop, and does not wait for it. A run that is due already still begins. */
+  public synchronized void stop() {
     stopping.countDown();
   }
 
-  /** Waits up to the given time for the end of the loop; true once it has ended. */
-  public boolean awaitEnd(long time, TimeUnit unit) {
-    try {
-      unit.timedJoin(thread, time);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  /** Like {@link #stop}, and interrupts the run; only for a task that uses no file channel. */
+  public synchronized void breakOff() {
+    stop();
+    if (runner != null) {
+      runner.interrupt();
     }
-    return !thread.isAlive();
   }
 
-  /** Asks the loop to stop, and waits up to 30 s for its end. The loop itself does not wait. */
+  /** Waits up to the given time until no run is due or under way; true if none is. */
+  public boolean awaitEnd(long time, TimeUnit unit) {
+    CountDownLatch end;
+    synchronized (this) {
+      end = ended;
+    }
+    try {
+      return end.await(time, unit);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return end.getCount() == 0;
+    }
+  }
+
+  /** Asks the task to stop, and waits up to 30 s for its end. The task itself does not wait. */
   @Override
   public void close() {
     stop();
-    if (thread != Thread.currentThread()) {
+    if (!isOwn()) {
       boolean unused = awaitEnd(CLOSE_SECONDS, TimeUnit.SECONDS);
     }
   }

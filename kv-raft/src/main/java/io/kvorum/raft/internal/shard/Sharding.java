@@ -30,6 +30,7 @@ import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Scheduler;
 import io.kvorum.raft.internal.runtime.Waiting;
+import io.kvorum.raft.internal.runtime.Worker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -38,7 +39,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
@@ -151,22 +151,18 @@ public final class Sharding {
 
   /* The task may wait for other nodes; its next turn then comes later. */
   private void repeat(Runnable task) {
-    AtomicBoolean running = new AtomicBoolean();
-    Runnable turn =
-        () -> {
-          if (running.compareAndSet(false, true)) {
-            try {
-              task.run();
-            } catch (IllegalStateException | UnavailableException e) {
-              if (!closed) { // else the stores have closed under it
-                throw e;
+    Worker worker =
+        threads.worker(
+            () -> {
+              try {
+                task.run();
+              } catch (IllegalStateException | UnavailableException e) {
+                if (!closed) { // else the stores have closed under it
+                  throw e;
+                }
               }
-            } finally {
-              running.set(false);
-            }
-          }
-        };
-    scheduler.every(TransactionRecovery.EVERY.toNanos(), () -> threads.background().execute(turn));
+            });
+    scheduler.every(TransactionRecovery.EVERY.toNanos(), worker::start);
   }
 
   private void sweep() {

@@ -68,6 +68,21 @@ class SchedulerTest {
   }
 
   @Test
+  void pollsThatBeginApartComeToShareTheirTicks() {
+    List<Long> first = new ArrayList<>();
+    List<Long> second = new ArrayList<>();
+    clock.advance(Duration.ofNanos(30));
+    scheduler.every(100, () -> first.add(clock.nanos()));
+    clock.advance(Duration.ofNanos(60));
+    scheduler.share().every(100, () -> second.add(clock.nanos()));
+
+    clock.advance(Duration.ofNanos(210));
+
+    assertThat(first).containsExactly(100L, 200L, 300L);
+    assertThat(second).containsExactly(140L, 200L, 300L); // never sooner than half a period
+  }
+
+  @Test
   void workThatNobodyWaitsForIsLoggedWhenItFails() {
     scheduler.watch(CompletableFuture.runAsync(SchedulerTest::fail, Runnable::run));
 

@@ -2,9 +2,16 @@
 package io.kvorum.raft.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class WorkerTest {
@@ -42,5 +49,100 @@ class WorkerTest {
     start(worker::close);
 
     assertThat(sawStop.get(15, TimeUnit.SECONDS)).isTrue();
+  }
+
+  @Test
+  void startsDuringARunMakeOneMoreRunAlsoAfterAFailure() throws Exception {
+    Semaphore begun = new Semaphore(0);
+    CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+    start(
+        () -> {
+          begun.release();
+          boolean unused = goesOn.join();
+          throw new IllegalStateException("as the test wants");
+        });
+    assertThat(begun.tryAcquire(15, TimeUnit.SECONDS)).isTrue();
+    worker.start();
+    worker.start();
+    goesOn.complete(true);
+    worker.close();
+    worker.start();
+
+    assertThat(worker.awaitEnd(15, TimeUnit.SECONDS)).isTrue();
+    assertThat(begun.availablePermits()).isOne();
+  }
+
+  @Test
+  void aLaterAlarmTakesThePlaceOfAnEarlierOne() {
+    ManualClock clock = new ManualClock();
+    AtomicInteger runs = new AtomicInteger();
+    Worker timed =
+        new Worker(runs::incrementAndGet, run -> new Thread(run).start(), clock.scheduler());
+    timed.startAfter(10);
+    timed.startAfter(20);
+
+    clock.advance(Duration.ofNanos(19));
+    assertThat(timed.awaitEnd(15, TimeUnit.SECONDS)).isTrue();
+    assertThat(runs).hasValue(0);
+    clock.advance(Duration.ofNanos(1));
+    assertThat(timed.awaitEnd(15, TimeUnit.SECONDS)).isTrue();
+    assertThat(runs).hasValue(1);
+  }
+
+  @Test
+  void theWorkersOfANodeShareOneThread() {
+    List<Thread> threads = new CopyOnWriteArrayList<>();
+    try (Scheduler node = new ManualClock().scheduler()) {
+      for (int i = 0; i < 5; i++) {
+        Worker ofGroup = node.share().worker(() -> threads.add(Thread.currentThread()));
+        ofGroup.start();
+        ofGroup.close();
+      }
+    }
+    assertThat(threads).hasSize(5);
+    assertThat(Set.copyOf(threads)).hasSize(1);
+  }
+
+  @Test
+  void aBlockedWorkerHoldsUpNoOtherAlsoWhenTheTimerEnds() {
+    ManualClock clock = new ManualClock();
+    Scheduler node = clock.scheduler();
+    CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+    try {
+      node.worker(goesOn::join).start();
+      CompletableFuture<Boolean> ran = new CompletableFuture<>();
+      node.worker(() -> ran.complete(true)).start();
+      await()
+          .until(
+              () -> {
+                clock.advance(Duration.ofMillis(10));
+                return ran.isDone();
+              });
+
+      for (int i = 0; i < 10; i++) {
+        node.worker(goesOn::join).start();
+      }
+      Worker last = node.worker(() -> {});
+      last.start();
+      node.close();
+      assertThat(last.awaitEnd(15, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      goesOn.complete(true);
+    }
+  }
+
+  @Test
+  void breakOffInterruptsTheRun() throws Exception {
+    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    start(
+        () -> {
+          begun.complete(true);
+          Scheduler.SYSTEM.pause(TimeUnit.HOURS.toNanos(1), "as the test wants");
+        });
+    boolean unused = begun.get(15, TimeUnit.SECONDS);
+
+    worker.breakOff();
+
+    assertThat(worker.awaitEnd(15, TimeUnit.SECONDS)).isTrue();
   }
 }
