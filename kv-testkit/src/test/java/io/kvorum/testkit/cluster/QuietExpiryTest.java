@@ -70,6 +70,23 @@ class QuietExpiryTest {
     }
   }
 
+  /* A quiet leader reads its store only every five seconds: one value expires before that, one after. */
+  @Test
+  void aValueGoesOnTimeHoweverLongTheGroupWasQuiet() {
+    try (LocalCluster cluster = LocalCluster.start(folder, 1)) {
+      ReplicatedKv kv = cluster.awaitKv();
+      KvNode node = cluster.awaitLeader();
+      for (long millis : List.of(1_000L, 6_000L)) {
+        long expireAt = kv.put(LARGE, KEY).timestamp() + (millis << 16);
+        Commit unused = kv.write(List.of(Mutation.put(KEY, KEY, expireAt)));
+        await()
+            .atMost(PATIENCE_SECONDS, SECONDS)
+            .until(() -> node.store().lastCommitTs() >= expireAt);
+        assertThat((node.store().lastCommitTs() - expireAt) >> 16).isLessThan(2_000);
+      }
+    }
+  }
+
   private static Commit write(ReplicatedKv kv, Duration timeToLive) {
     long now = kv.put("before".getBytes(UTF_8), KEY).timestamp();
     long expireAt = now + (timeToLive.toMillis() << 16);
