@@ -23,7 +23,7 @@ final class IdleThreadsTest {
   @Test
   void idleGroupsShareTheTimerAndOneThread(@TempDir Path dir) {
     try (KvNode node = KvNode.builder().dataDir(dir).listener(new NodeListener() {}).start()) {
-      String self = node.id() + "=" + node.members().get(node.id()).address();
+      String self = node.id() + "=" + node.members().values().iterator().next().address();
       for (int i = 0; i < GROUPS; i++) {
         KvGroup group = node.groups().add("g" + i, self);
         String unused = group.awaitLeader(BOUND);
