@@ -374,10 +374,13 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
 
   @Override
   public Set<String> silentSince(long millis) {
-    return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-        .filter(follower -> follower.getLastRpcElapsedTimeMs() > millis)
-        .map(follower -> follower.getId().getId().toStringUtf8())
-        .filter(voters().current()::contains)
+    return voters().current().stream()
+        .filter(
+            voter ->
+                followers
+                    .find(group(), voter)
+                    .filter(found -> found.silentMillis() > millis)
+                    .isPresent())
         .collect(Collectors.toSet());
   }
 

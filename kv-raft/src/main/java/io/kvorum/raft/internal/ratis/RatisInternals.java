@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
@@ -27,6 +28,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.util.AwaitForSignal;
+import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.DataQueue;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +88,33 @@ final class RatisInternals {
               });
     } catch (ReflectiveOperationException | RuntimeException e) {
       missed("each fsync of a leader wakes a thread", e);
+    }
+  }
+
+  /** Ends the thread that bounds the cache of a log, and has a pool do its work. */
+  static void evictOn(Executor threads, RaftLog log) {
+    try {
+      Method evict = method(log.getClass(), "checkAndEvictCache");
+      Runnable eviction =
+          () -> {
+            try {
+              evict.invoke(log);
+            } catch (ReflectiveOperationException e) {
+              missed(OWN_CACHES, e);
+            }
+          };
+      AwaitToRun own = (AwaitToRun) valueOf(log, "cacheEviction");
+      AwaitToRun pooled =
+          new AwaitToRun("pooled", eviction) {
+            @Override
+            public void signal() {
+              threads.execute(eviction);
+            }
+          };
+      field(log.getClass(), "cacheEviction").set(log, pooled);
+      own.close();
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      missed("each group keeps a thread for its cache", e);
     }
   }
 

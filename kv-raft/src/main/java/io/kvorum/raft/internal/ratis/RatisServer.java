@@ -101,6 +101,7 @@ final class RatisServer implements Environment.Raft {
               () -> LogCache.poll(caches.values(), node.memory().segmentCache()));
     }
     added.started(group::fail);
+    RatisInternals.evictOn(threads, added.log());
     if (!isFirst) { // the first group has longer entries, and its buffer is in the node's budget
       buffers.share(added.division().getRaftLog());
     }

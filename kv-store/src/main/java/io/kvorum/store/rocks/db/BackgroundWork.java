@@ -12,8 +12,9 @@ import org.rocksdb.RocksDB;
  * Implementation notes. All databases of a process, also those that the application opens itself,
  * flush and merge on the same threads of RocksDB's, and each open only ensures that there are as
  * many threads as that one database uses. So the slow merge of one database kept all others from
- * merging, and then from flushing, since RocksDB holds a flush back while unmerged files pile up. A
- * database uses one thread of each kind here, up to a limit; threads in excess are idle.
+ * merging, and then from flushing, since RocksDB holds a flush back while unmerged files pile up. So
+ * each database gets a thread for merges here, up to a limit. A flush is short, and the threads for
+ * flushes go by the processors.
  *
  * A JVM that ends joins these threads, so it would wait for the end of a merge, which may take
  * minutes. RocksDB takes up an aborted merge at the next open. The shutdown hook that aborts them
@@ -24,8 +25,11 @@ import org.rocksdb.RocksDB;
 /** The threads on which the open databases flush and merge, and the handling of merges at exit. */
 final class BackgroundWork {
 
-  /** Threads of each kind, for databases of the application's own. */
-  private static final int THREADS_FOR_OTHERS = 8;
+  /** Threads for merges of databases of the application's own. */
+  private static final int THREADS_FOR_OTHERS = 2;
+
+  private static final int FLUSH_THREADS =
+      Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors() / 2));
 
   /* At most this many databases merge at the same time; the groups of a node are many, and mostly
    * idle. */
@@ -46,7 +50,7 @@ final class BackgroundWork {
     }
     Env env = Env.getDefault();
     int threads = Math.min(OPEN.size(), MOST_AT_ONCE) + THREADS_FOR_OTHERS;
-    env.incBackgroundThreadsIfNeeded(threads, Priority.HIGH); // flushes
+    env.incBackgroundThreadsIfNeeded(FLUSH_THREADS, Priority.HIGH);
     env.incBackgroundThreadsIfNeeded(threads, Priority.LOW); // merges
     if (env.getBackgroundThreads(Priority.BOTTOM) > 0) { // merges into the last level, if set apart
       env.incBackgroundThreadsIfNeeded(threads, Priority.BOTTOM);
