@@ -26,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -78,6 +79,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   private volatile @Nullable KnownVoters knownVoters;
   private volatile @Nullable RaftVoter voter;
   private volatile @Nullable Shortcuts shortcuts;
+  private final AtomicInteger proposing = new AtomicInteger();
 
   /* Each read asks for the voters. A configuration never changes: Ratis replaces it. */
   private record KnownVoters(RaftConfiguration configuration, Voters voters) {}
@@ -109,6 +111,11 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
   public void started(Consumer<Throwable> failed) throws IOException {
     voter = new RatisVoter(this, failed);
     shortcuts = new Shortcuts(this, followers);
+  }
+
+  /** Whether a thread is handing a command to Ratis. */
+  boolean isProposing() {
+    return proposing.get() > 0;
   }
 
   /** See {@link Shortcuts#commit}. */
@@ -418,10 +425,13 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
             .setMessage(command)
             .setType(RaftClientRequest.writeRequestType())
             .build();
+    proposing.incrementAndGet();
     try {
       return submissions.submitClientRequestAsync(request).handle(RatisGroup::applied);
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
+    } finally {
+      proposing.decrementAndGet();
     }
   }
 

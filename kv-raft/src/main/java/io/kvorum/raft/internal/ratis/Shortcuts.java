@@ -72,7 +72,7 @@ final class Shortcuts {
    * Commits the commands that a majority holds. It takes no monitor, so the network's thread may
    * call it.
    *
-   * @return false if that is left to Ratis: during a change of members or of the leader
+   * @return false if that is left to Ratis: during a proposal, or a change of members or leader
    */
   boolean commit() {
     try {
@@ -103,6 +103,9 @@ final class Shortcuts {
       return false;
     } else if (held <= committed) {
       return true;
+    } else if (group.isProposing()) {
+      // Ratis notes who waits for an entry after the append, and would answer nobody before that.
+      return false;
     } else if (!areCommands(log.getEntries(committed + 1, held + 1))) {
       return false;
     }
