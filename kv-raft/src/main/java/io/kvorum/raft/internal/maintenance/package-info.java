@@ -25,9 +25,9 @@
  * answer above the watermark and nothing that the log decides, so replicas may be at different
  * points of it ({@code GarbageCollection}).
  *
- * <p>The work holds a thread only while it runs, waits with a bound and never blocks the apply
- * thread. It holds up writers of the store for no longer than a small batch. A group in which
- * nothing is due soon reads its store only every few seconds.
+ * <p>The work holds a thread only while it runs, waits with a bound and never blocks applying. It
+ * holds up writers of the store for no longer than a small batch. A group in which nothing is due
+ * soon reads its store only every few seconds.
  */
 @NullMarked
 package io.kvorum.raft.internal.maintenance;
