@@ -66,9 +66,8 @@ final class StalledProposalTest {
           };
 
       CompletableFuture<Reply> reply =
-          CompletableFuture.supplyAsync(
-                  () -> server.propose(command), task -> new Thread(task).start())
-              .thenCompose(proposed -> proposed);
+          CompletableFuture.completedFuture(command)
+              .thenComposeAsync(server::propose, task -> new Thread(task).start());
       appends.get();
       synchronized (waiting) {
         isLocked.complete(null);
