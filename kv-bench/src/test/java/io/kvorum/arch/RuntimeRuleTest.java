@@ -91,6 +91,7 @@ final class RuntimeRuleTest {
           Map.entry("api.lock.Keeper", BOTH),
           Map.entry("api.lock.Lease", THREAD),
           // A store opens without a node, and these wait for RocksDB.
+          Map.entry("store.rocks.FlushAlarms", BOTH),
           Map.entry("store.rocks.Flusher", BOTH),
           Map.entry("store.rocks.TombstoneWriter", EnumSet.of(Use.THREAD, Use.CLOCK, Use.SLEEP)),
           Map.entry("store.rocks.db.BackgroundWork", THREAD),

@@ -6,6 +6,7 @@ import io.kvorum.fsm.wire.TransactionId;
 import io.kvorum.raft.internal.protocol.NodeProto.NodeStatusProto;
 import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.NodeProto.StatusProto;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +29,18 @@ public sealed interface PeerAnswer {
   record Answers(List<PeerAnswer> each) implements PeerAnswer {
     public Answers {
       each = List.copyOf(each);
+    }
+
+    /** What an answer says of each of so many commands; a refusal of them all counts for each. */
+    public static List<Response<Applied>> toEach(int commands, PeerAnswer answer) {
+      return answer instanceof Answers all && all.each.size() == commands
+          ? all.each.stream().map(one -> Response.of(Applied.class, one)).toList()
+          : Collections.nCopies(commands, Response.of(Applied.class, answer));
+    }
+
+    /** Whether a message of several commands was refused unread, as a release before 0.4 does. */
+    public static boolean areUnknownTo(PeerAnswer answer) {
+      return Response.of(Answers.class, answer).isInvalid();
     }
   }
 

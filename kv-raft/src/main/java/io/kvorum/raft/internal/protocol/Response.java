@@ -33,15 +33,20 @@ public final class Response<A extends PeerAnswer> {
       PeerRequest.Expects<A> request, CompletableFuture<PeerAnswer> asked) {
     Class<A> type = request.answerType();
     return asked.handle(
-        (answer, error) -> {
-          if (type.isInstance(answer)) {
-            return new Response<>(type.cast(answer), null, null);
-          } else if (answer instanceof Refused refused) {
-            return new Response<>(null, refused, null);
-          }
-          Throwable failure = error == null ? new KvException("it has answered " + answer) : error;
-          return new Response<>(null, null, CompletionCause.of(failure));
-        });
+        (answer, error) ->
+            error == null
+                ? of(type, answer)
+                : new Response<>(null, null, CompletionCause.of(error)));
+  }
+
+  /** The response that an answer is to a request that expects this type. */
+  public static <A extends PeerAnswer> Response<A> of(Class<A> type, PeerAnswer answer) {
+    if (type.isInstance(answer)) {
+      return new Response<>(type.cast(answer), null, null);
+    }
+    return answer instanceof Refused refused
+        ? new Response<>(null, refused, null)
+        : new Response<>(null, null, new KvException("it has answered " + answer));
   }
 
   /** Empty after a refusal or a failure. */

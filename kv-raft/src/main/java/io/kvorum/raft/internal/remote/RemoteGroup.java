@@ -302,31 +302,32 @@ public final class RemoteGroup implements GroupClient, AutoCloseable {
       if (request instanceof PeerRequest.Submit one) {
         return submit(
             peer,
-            new PeerRequest.Submit(
-                one.command(), one.timeoutMillis(), leaderCache.isContact(peer)));
+            new PeerRequest.Submit(one.command(), one.timeoutMillis(), leaderCache.isContact(peer)),
+            1);
       } else if (request instanceof PeerRequest.SubmitAll all) {
         return submit(
             peer,
             new PeerRequest.SubmitAll(
-                all.commands(), all.timeoutMillis(), leaderCache.isContact(peer)));
+                all.commands(), all.timeoutMillis(), leaderCache.isContact(peer)),
+            all.commands().size());
       }
       return links.ask(peer, request);
     }
 
-    private CompletableFuture<PeerAnswer> submit(String peer, PeerRequest request) {
+    private CompletableFuture<PeerAnswer> submit(String peer, PeerRequest request, int commands) {
       return askMember(peer, request)
           .whenComplete(
               (answer, error) -> {
-                if (error != null || blamesReplica(answer)) {
+                if (error != null
+                    || PeerAnswer.Answers.toEach(commands, answer).stream()
+                        .anyMatch(ToLeader::blamesReplica)) {
                   leaderCache.doubt(peer);
                 }
               });
     }
 
-    private static boolean blamesReplica(PeerAnswer answer) {
-      return answer instanceof PeerAnswer.Answers answers
-          ? answers.each().stream().anyMatch(ToLeader::blamesReplica)
-          : answer instanceof PeerAnswer.Refused refused && Status.isOfReplica(refused.status());
+    private static boolean blamesReplica(Response<?> response) {
+      return response.refusal().filter(no -> Status.isOfReplica(no.status())).isPresent();
     }
 
     @Override

@@ -124,7 +124,8 @@ public final class WriteBarrier {
     if (atOnce) {
       pausing.turn.complete(null);
     }
-    return pausing.turn.thenCompose(begun -> hold(pausing.number, silence));
+    // A copy: a caller that gives up must not skip the hold, which each end of a pause takes back.
+    return pausing.turn.thenCompose(begun -> hold(pausing.number, silence)).copy();
   }
 
   /* Guarded by this. */

@@ -8,6 +8,7 @@ import io.kvorum.raft.internal.protocol.NodeProto.ResultProto;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
 import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.runtime.Deadline;
 import io.kvorum.raft.internal.runtime.Ticker;
 import io.kvorum.raft.internal.tls.PeerIdentity;
@@ -141,7 +142,11 @@ public final class Dispatcher {
     List<PeerAnswer> each = new ArrayList<>(answered.size());
     long bytes = 0;
     for (PeerAnswer answer : answered) {
-      int size = answer instanceof PeerAnswer.Applied applied ? applied.reply().size() : 0;
+      int size =
+          Response.of(PeerAnswer.Applied.class, answer)
+              .answer()
+              .map(applied -> applied.reply().size())
+              .orElse(0);
       if (size > 0 && bytes > 0 && bytes + size > REPLY_BYTES) {
         each.add(
             new PeerAnswer.Refused(Refusal.OUTCOME_UNKNOWN, "the outcome did not fit the answer"));

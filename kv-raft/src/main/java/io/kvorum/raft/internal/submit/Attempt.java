@@ -9,6 +9,7 @@ import io.kvorum.fsm.wire.CommandPart;
 import io.kvorum.fsm.wire.Replies;
 import io.kvorum.fsm.wire.Reply;
 import io.kvorum.raft.internal.protocol.PeerAnswer;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import io.kvorum.raft.internal.rpc.NeverSentException;
 import io.kvorum.raft.observe.EntryTimes;
@@ -129,8 +130,10 @@ final class Attempt implements ProposalBatcher.Member {
   }
 
   /** The leader has answered for this command. */
-  void answered(PeerAnswer answer) {
-    if (answer instanceof PeerAnswer.Applied applied) {
+  void answered(Response<PeerAnswer.Applied> response) {
+    PeerAnswer.Applied applied = response.answer().orElse(null);
+    PeerAnswer.Refused refused = response.refusal().orElse(null);
+    if (applied != null) {
       Reply reply;
       try {
         reply = Replies.decode(applied.reply());
@@ -139,14 +142,14 @@ final class Attempt implements ProposalBatcher.Member {
         return;
       }
       applied(reply);
-    } else if (answer instanceof PeerAnswer.Refused refused) {
+    } else if (refused != null) {
       refused(leader + ": " + refused.why(), refused);
     } else {
-      unreadable(new KvException("it has answered " + answer));
+      unreadable(response.cause());
     }
   }
 
-  private void unreadable(RuntimeException why) {
+  private void unreadable(Throwable why) {
     owner.lost(this, "the answer of " + leader + " could not be read", why);
   }
 

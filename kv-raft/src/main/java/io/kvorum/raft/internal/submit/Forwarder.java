@@ -3,7 +3,7 @@ package io.kvorum.raft.internal.submit;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
-import io.kvorum.raft.internal.protocol.Refusal;
+import io.kvorum.raft.internal.protocol.Response;
 import io.kvorum.raft.internal.rpc.Peers;
 import io.kvorum.raft.internal.runtime.CallThreads;
 import io.kvorum.raft.internal.runtime.CompletionCause;
@@ -198,19 +198,16 @@ final class Forwarder {
   private void tell(List<Attempt> sent, PeerAnswer answer, @Nullable Throwable error) {
     if (error != null) {
       sent.forEach(attempt -> attempt.failed(CompletionCause.of(error)));
-    } else if (answer instanceof PeerAnswer.Answers all && all.each().size() == sent.size()) {
-      for (int i = 0; i < sent.size(); i++) {
-        sent.get(i).answered(all.each().get(i));
-      }
-    } else if (sent.size() > 1
-        && answer instanceof PeerAnswer.Refused refused
-        && refused.refusal() == Refusal.INVALID) {
+    } else if (sent.size() > 1 && PeerAnswer.Answers.areUnknownTo(answer)) {
       synchronized (this) { // a release before 0.4, which has done nothing
         batchesFrom = scheduler.nanos() + OLD_RELEASE_NANOS;
       }
       sent.forEach(this::add);
     } else {
-      sent.forEach(attempt -> attempt.answered(answer));
+      List<Response<PeerAnswer.Applied>> each = PeerAnswer.Answers.toEach(sent.size(), answer);
+      for (int i = 0; i < sent.size(); i++) {
+        sent.get(i).answered(each.get(i));
+      }
     }
   }
 }
