@@ -14,6 +14,8 @@ import io.kvorum.api.ReplicatedKv;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /** The promises about watches. */
 final class WatchPromises {
@@ -56,6 +58,8 @@ final class WatchPromises {
   private static void put(ReplicatedKv kv, String key, String value, List<String> written) {
     Commit commit = kv.put(bytes(key), bytes(value));
     written.add(commit.timestamp() + " " + key + "=" + value);
+    // Commits of two groups in one millisecond may get the same timestamp, and are then one event.
+    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
   }
 
   private static void range(List<ReplicatedKv> replicas, String prefix) {
