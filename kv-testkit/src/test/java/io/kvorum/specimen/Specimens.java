@@ -273,7 +273,7 @@ public final class Specimens {
           CompletableFuture<?> unused = process.spawn("other", () -> lockBoth(right, left));
           lockBoth(left, right);
         }
-        case 2 -> scheduler.every(0, () -> {});
+        case 2 -> spin(scheduler);
         case 3 -> scheduler.later(0, () -> Integer.parseInt("scheduled"));
         case 4 -> process.later(0, () -> Integer.parseInt("task"));
         case 5 -> new Thread(() -> new Semaphore(0).acquireUninterruptibly(), "forgotten").start();
@@ -281,6 +281,10 @@ public final class Specimens {
         default -> new java.io.PipedInputStream(new java.io.PipedOutputStream()).read();
       }
       kernel.sleep(MILLI);
+    }
+
+    private static void spin(Scheduler scheduler) {
+      scheduler.later(0, () -> spin(scheduler));
     }
 
     private static boolean lockBoth(Object first, Object second) throws InterruptedException {

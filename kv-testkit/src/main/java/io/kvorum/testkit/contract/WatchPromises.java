@@ -14,8 +14,8 @@ import io.kvorum.api.ReplicatedKv;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** The promises about watches. */
 final class WatchPromises {
@@ -38,28 +38,45 @@ final class WatchPromises {
 
   private static void order(List<ReplicatedKv> replicas, String prefix) {
     long start = begin(replicas.get(0), prefix);
-    List<String> written = new ArrayList<>();
+    Written written = new Written();
     for (int i = 0; i < 5; i++) {
-      put(replicas.get(i % replicas.size()), prefix + "k" + i, "old", written);
+      written.put(replicas.get(i % replicas.size()), prefix + "k" + i, "old");
     }
     List<EventQueue> watches = new ArrayList<>();
     for (ReplicatedKv kv : replicas) {
       watches.add(EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, Long.MAX_VALUE));
     }
     for (int i = 0; i < 5; i++) {
-      put(replicas.get(i % replicas.size()), prefix + "k" + i, "new", written);
+      written.put(replicas.get(i % replicas.size()), prefix + "k" + i, "new");
     }
     for (EventQueue watch : watches) {
-      equal(written, watch.take(written.size()), "what was committed");
+      equal(written.events(), watch.take(written.events().size()), "what was committed");
       watch.cancel();
     }
   }
 
-  private static void put(ReplicatedKv kv, String key, String value, List<String> written) {
-    Commit commit = kv.put(bytes(key), bytes(value));
-    written.add(commit.timestamp() + " " + key + "=" + value);
-    // Commits of two groups in one millisecond may get the same timestamp, and are then one event.
-    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
+  /**
+   * Puts, and the events that a watch owes for them. Commits of different groups come in the order
+   * of their timestamps, and are one event if those are equal.
+   */
+  private static final class Written {
+    private final Map<Long, Map<String, String>> byTimestamp = new TreeMap<>();
+
+    void put(ReplicatedKv kv, String key, String value) {
+      long timestamp = kv.put(bytes(key), bytes(value)).timestamp();
+      byTimestamp.computeIfAbsent(timestamp, first -> new TreeMap<>()).put(key, value);
+    }
+
+    List<String> events() {
+      List<String> events = new ArrayList<>();
+      byTimestamp.forEach(
+          (timestamp, puts) -> {
+            StringBuilder event = new StringBuilder().append(timestamp);
+            puts.forEach((key, value) -> event.append(' ').append(key).append('=').append(value));
+            events.add(event.toString());
+          });
+      return events;
+    }
   }
 
   private static void range(List<ReplicatedKv> replicas, String prefix) {
@@ -96,15 +113,16 @@ final class WatchPromises {
 
   private static void resume(List<ReplicatedKv> replicas, String prefix) {
     long last = begin(replicas.get(0), prefix);
-    List<String> written = new ArrayList<>();
+    Written puts = new Written();
     for (int i = 0; i < 30; i++) {
-      put(replicas.get(0), prefix + "k" + i % 3, "v" + i, written);
+      puts.put(replicas.get(0), prefix + "k" + i % 3, "v" + i);
     }
+    List<String> written = puts.events();
     List<String> found = new ArrayList<>();
     for (int i = 0; found.size() < written.size(); i++) {
       ReplicatedKv kv = replicas.get(i % replicas.size());
       EventQueue watch = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), last, 3);
-      found.addAll(watch.take(3));
+      found.addAll(watch.take(Math.min(3, written.size() - found.size())));
       last = watch.lastTs();
       watch.cancel();
     }
@@ -116,10 +134,11 @@ final class WatchPromises {
       long start = begin(kv, prefix);
       EventQueue watch = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, 2);
       EventQueue all = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), start, Long.MAX_VALUE);
-      List<String> written = new ArrayList<>();
+      Written puts = new Written();
       for (int i = 0; i < 10; i++) {
-        put(kv, prefix + "k", "v" + i, written);
+        puts.put(kv, prefix + "k", "v" + i);
       }
+      List<String> written = puts.events();
       equal(written, all.take(10), "all");
       equal(written.subList(0, 2), watch.take(2), "as many as were asked for");
       that(watch.isEmpty(), "more came than were asked for");

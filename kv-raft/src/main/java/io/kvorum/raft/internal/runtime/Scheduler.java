@@ -237,9 +237,7 @@ public final class Scheduler implements Ticker, AutoCloseable {
    * share one wake-up. The delay is at least half the period, and at most the whole.
    */
   public void atNextTick(long periodNanos, Runnable task) {
-    later(
-        Math.max(periodNanos / 2, periodNanos - Math.floorMod(nanos(), Math.max(1, periodNanos))),
-        task);
+    later(Math.max(periodNanos / 2, periodNanos - Math.floorMod(nanos(), periodNanos)), task);
   }
 
   /**

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.kvorum.raft;
+
+import static io.kvorum.raft.ThreeGroups.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.raft.internal.client.BarrierCalls;
+import io.kvorum.raft.internal.replica.LocalGroup;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The writes of a group go on after every pause. */
+@Timeout(120)
+@Tag("slow")
+class WriteBarrierTest {
+
+  @TempDir Path dir;
+
+  @Test
+  void aCallerGivesUpWhileItsPauseWaitsForItsTurn() throws InterruptedException {
+    try (KvNode node = KvNode.builder().dataDir(dir).start()) {
+      node.kv().put(bytes("k"), bytes("before"));
+      BarrierCalls calls = new LocalGroup(node.groups().first()).pauses();
+
+      // Its owner is silent, so this pause ends by itself. The writes then get as much time.
+      calls.pause(Duration.ofMillis(BarrierCalls.LONGEST_SILENCE_MILLIS)).join();
+      node.kv().put(bytes("k"), bytes("between"));
+      assertThatThrownBy(() -> calls.pause().join()).hasMessageContaining("Timeout");
+      Thread.sleep(4_000); // until the second pause has had its turn, and has ended
+
+      node.kv().put(bytes("k"), bytes("after"));
+      assertThat(node.kv().get(bytes("k"))).isEqualTo(bytes("after"));
+    }
+  }
+}
