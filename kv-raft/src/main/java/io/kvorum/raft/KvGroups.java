@@ -297,8 +297,9 @@ public final class KvGroups {
    *       if more than one group holds such keys. If one of them fails, the call ends with {@link
    *       OutcomeUnknownException}.
    *   <li>A watch over several groups tells a transaction over several groups as one event for each
-   *       group, at timestamps of their own. Begin a watch after {@link
-   *       ReplicatedKv#readTimestamp()} or an earlier event, not after a commit.
+   *       group, at timestamps of their own. Commits of different groups with the same timestamp
+   *       are one event. Begin a watch after {@link ReplicatedKv#readTimestamp()} or an earlier
+   *       event, not after a commit.
    *   <li>{@link ReadOptions#at} shows one moment if the timestamp comes from {@link
    *       ReplicatedKv#readTimestamp()}, a cursor or a page. Another timestamp may show a part of a
    *       transaction over several groups.

@@ -10,6 +10,9 @@ import java.util.List;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The events of one watch, as text, for a test that waits for them with a timeout. */
@@ -42,6 +45,15 @@ final class EventQueue implements Flow.Subscriber<CommitEvent> {
 
   /** The next events. */
   List<String> take(int count) {
+    return take(count, changes -> changes);
+  }
+
+  /** The next events, each with its changes sorted. */
+  List<String> takeSorted(int count) {
+    return take(count, Stream::sorted);
+  }
+
+  private List<String> take(int count, UnaryOperator<Stream<String>> order) {
     List<String> taken = new ArrayList<>();
     try {
       while (taken.size() < count) {
@@ -51,7 +63,11 @@ final class EventQueue implements Flow.Subscriber<CommitEvent> {
               "only " + taken + " of " + count + " events came; error: " + error);
         }
         lastTs = event.commitTs();
-        taken.add(text(event));
+        taken.add(
+            lastTs
+                + order
+                    .apply(event.changes().stream().map(EventQueue::text))
+                    .collect(Collectors.joining()));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -104,20 +120,14 @@ final class EventQueue implements Flow.Subscriber<CommitEvent> {
     error = new AssertionError("a watch never completes");
   }
 
-  private static String text(CommitEvent event) {
-    StringBuilder text = new StringBuilder().append(event.commitTs());
-    for (Change change : event.changes()) {
-      if (change instanceof Change.Put put) {
-        text.append(' ').append(Expect.text(put.key())).append('=');
-        text.append(Expect.text(put.value()));
-      } else if (change instanceof Change.PutLarge put) {
-        text.append(' ').append(Expect.text(put.key())).append("=large of ").append(put.length());
-      } else if (change instanceof Change.Delete delete) {
-        text.append(" -").append(Expect.text(delete.key()));
-      } else {
-        text.append(" -").append(Expect.text(((Change.DeletePrefix) change).prefix())).append('*');
-      }
+  private static String text(Change change) {
+    if (change instanceof Change.Put put) {
+      return " " + Expect.text(put.key()) + "=" + Expect.text(put.value());
+    } else if (change instanceof Change.PutLarge put) {
+      return " " + Expect.text(put.key()) + "=large of " + put.length();
+    } else if (change instanceof Change.Delete delete) {
+      return " -" + Expect.text(delete.key());
     }
-    return text.toString();
+    return " -" + Expect.text(((Change.DeletePrefix) change).prefix()) + "*";
   }
 }

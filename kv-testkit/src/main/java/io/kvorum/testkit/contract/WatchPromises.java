@@ -50,7 +50,7 @@ final class WatchPromises {
       written.put(replicas.get(i % replicas.size()), prefix + "k" + i, "new");
     }
     for (EventQueue watch : watches) {
-      equal(written.events(), watch.take(written.events().size()), "what was committed");
+      equal(written.events(), watch.takeSorted(written.events().size()), "what was committed");
       watch.cancel();
     }
   }
@@ -122,7 +122,7 @@ final class WatchPromises {
     for (int i = 0; found.size() < written.size(); i++) {
       ReplicatedKv kv = replicas.get(i % replicas.size());
       EventQueue watch = EventQueue.of(kv, KeyRange.prefix(bytes(prefix)), last, 3);
-      found.addAll(watch.take(Math.min(3, written.size() - found.size())));
+      found.addAll(watch.takeSorted(Math.min(3, written.size() - found.size())));
       last = watch.lastTs();
       watch.cancel();
     }
