@@ -40,15 +40,17 @@ import org.slf4j.LoggerFactory;
  * it reaches into the last 4 KiB of the file, or when a sector it lies in ends in a zero. Anything
  * else was whole once and is damaged. Damage that looks like an interrupted write is cut off, with
  * a warning.
+ *
+ * <p>A MANIFEST is a log too, and has a rule of its own: {@link ManifestTail}.
  */
 public final class WalTail {
 
   private static final Logger LOG = LoggerFactory.getLogger(WalTail.class);
 
   static final int BLOCK = 32 * 1024;
-  private static final int HEADER = 7;
+  static final int HEADER = 7;
   private static final int RECYCLABLE_HEADER = HEADER + Integer.BYTES;
-  private static final int SECTOR = 512;
+  static final int SECTOR = 512;
   private static final int LAST_BYTES = 4096;
   private static final int CRC_MASK = 0xa282ead8;
 
@@ -71,7 +73,7 @@ public final class WalTail {
   }
 
   public static boolean isLog(Path file) {
-    return file.getFileName().toString().matches("[0-9]+\\.log");
+    return file.getFileName().toString().matches("[0-9]+\\.log") || ManifestTail.isManifest(file);
   }
 
   /**
@@ -86,6 +88,9 @@ public final class WalTail {
   }
 
   private static long wholeLength(Path log, FileChannel channel) throws IOException {
+    if (ManifestTail.isManifest(log)) {
+      return ManifestTail.wholeLength(channel);
+    }
     long size = channel.size();
     long end = endOfWholeRecords(channel);
     if (end < size && !isInterruptedWrite(channel, end, size)) {
@@ -165,7 +170,7 @@ public final class WalTail {
     }
   }
 
-  private static int read(FileChannel channel, ByteBuffer block, long position) throws IOException {
+  static int read(FileChannel channel, ByteBuffer block, long position) throws IOException {
     while (block.hasRemaining()) {
       if (channel.read(block, position + block.position()) < 0) {
         break;
@@ -175,7 +180,7 @@ public final class WalTail {
   }
 
   /** The length of the record with its header, or -1 when it is not whole. */
-  private static int wholeRecordAt(ByteBuffer block, int at, int blockLength) {
+  static int wholeRecordAt(ByteBuffer block, int at, int blockLength) {
     int type = block.get(at + 6) & 0xFF;
     int total = lengthAt(block, at);
     if (type == 0 || at + total > blockLength) {
