@@ -67,6 +67,7 @@ class StatefulSetTest {
    * other keeps backups of all groups, which are restored and compared with the history at the end.
    */
   @Test
+  @Tag("nightly")
   void aLostNodeIsRepairedAndHostsAreDrained() {
     int nodes = FULL ? 6 : 4;
     ChaosSetup.Placed size = new ChaosSetup.Placed(nodes, FULL ? 8 : 2, SETTINGS);

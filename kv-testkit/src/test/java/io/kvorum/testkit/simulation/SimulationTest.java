@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 final class SimulationTest {
@@ -38,18 +37,17 @@ final class SimulationTest {
     assertThat(again.hashes()).hasSize(REPEATED).isEqualTo(all.hashes().tailMap(later));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"groups_wrong_reads_apart", "SameIdTakesPlace"})
-  void aPlantedFaultIsFound(String plant) {
-    Run run = SimulationJvm.of(Scenario.class).plant(plant).run(1, SEEDS_OF_A_CONTROL);
-    assertThat(run.hasFailedSeed()).as(run.output()).isTrue();
+  @Test
+  void aPlantedFaultIsFound() {
+    everyPlantedFaultIsFound("groups_wrong_reads_apart");
   }
 
   @Tag("nightly")
   @ParameterizedTest
   @MethodSource("plants")
   void everyPlantedFaultIsFound(String plant) {
-    aPlantedFaultIsFound(plant);
+    Run run = SimulationJvm.of(Scenario.class).plant(plant).run(1, SEEDS_OF_A_CONTROL);
+    assertThat(run.hasFailedSeed()).as(run.output()).isTrue();
   }
 
   /* But the specimen, with which the kernel is tested. */
