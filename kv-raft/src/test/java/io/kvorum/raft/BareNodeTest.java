@@ -25,25 +25,14 @@ class BareNodeTest {
 
   @Test
   void servesOneGroupAndLoadsNoClassOfShardingPlacementOrBackups() throws Exception {
-    Path output = folder.resolve("output");
-    Process child =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Xlog:class+load:file=classes:none:filecount=0",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Life.class.getName())
-            .directory(folder.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    try {
-      int status = child.waitFor();
-      assertThat(status).as(Files.readString(output)).isZero();
-    } finally {
-      child.destroyForcibly();
-    }
+    OwnJvm.run(
+        folder,
+        Duration.ofMinutes(4),
+        "-XX:TieredStopAtLevel=1",
+        "-Xlog:class+load:file=classes:none:filecount=0",
+        "-cp",
+        OwnJvm.CLASS_PATH,
+        Life.class.getName());
 
     assertThat(Files.readAllLines(folder.resolve("classes")))
         .map(line -> line.replaceFirst(" .*", ""))

@@ -9,11 +9,11 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.apache.ratis.server.impl.ServerImplUtils;
@@ -32,25 +32,16 @@ class OtherRatisTest {
 
   @Test
   void itWritesThroughAChangeOfItsLeaderAndSaysWhatItLacks() throws Exception {
-    Path output = dir.resolve("output");
-    Process child =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                withRenamedFields() + File.pathSeparator + System.getProperty("java.class.path"),
-                Child.class.getName(),
-                dir.resolve("nodes").toString())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    try {
-      assertThat(child.waitFor(3, TimeUnit.MINUTES)).isTrue();
-      assertThat(child.exitValue()).as(Files.readString(output)).isZero();
-    } finally {
-      child.destroyForcibly();
-    }
-    assertThat(Files.readString(output))
+    String output =
+        OwnJvm.run(
+            dir,
+            Duration.ofMinutes(3),
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            withRenamedFields() + File.pathSeparator + OwnJvm.CLASS_PATH,
+            Child.class.getName(),
+            dir.resolve("nodes").toString());
+    assertThat(output)
         .contains(
             "an entry may be applied 100 ms late",
             "each answer of a follower changes threads",

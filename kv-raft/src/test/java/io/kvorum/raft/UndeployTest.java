@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.api.lock.Lease;
 import java.io.File;
 import java.lang.ref.WeakReference;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,23 +22,13 @@ final class UndeployTest {
   @Test
   @Tag("nightly")
   void theClassLoaderIsCollected(@TempDir Path dir) throws Exception {
-    Path log = dir.resolve("log");
-    Process server =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                Server.class.getName(),
-                dir.resolve("data").toString())
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
-    try {
-      assertThat(server.waitFor(5, TimeUnit.MINUTES)).as("collected").isTrue();
-      assertThat(server.exitValue()).as(Files.readString(log)).isZero();
-    } finally {
-      server.destroyForcibly();
-    }
+    OwnJvm.run(
+        dir,
+        Duration.ofMinutes(5),
+        "-cp",
+        OwnJvm.CLASS_PATH,
+        Server.class.getName(),
+        dir.resolve("data").toString());
   }
 
   /** Ends when the loader of the application is collected. */
