@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The nodes and groups of a cluster at one moment, from {@link KvCluster#status}. Immutable. */
 public final class ClusterStatus {
@@ -119,7 +120,11 @@ public final class ClusterStatus {
       this.isDrained = view.catalog().content().containsDrained(id);
       this.votesIn = names(groups, group -> group.voters().contains(id));
       this.neededBy = names(groups, group -> view.knowsNeed(group, id) && !group.survives(id));
-      this.mayBeNeededBy = names(groups, group -> !view.knowsNeed(group, id));
+      this.mayBeNeededBy =
+          Stream.concat(
+                  names(groups, group -> !view.knowsNeed(group, id)).stream(),
+                  view.unseenGroups().stream())
+              .toList();
     }
 
     private boolean canStop() {

@@ -2,12 +2,18 @@
 package io.kvorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.internal.cluster.Nodes;
 import io.kvorum.raft.internal.placement.Layout;
+import io.kvorum.raft.internal.replica.Replica;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The answers of n1 to whether a node can be stopped. */
 final class CanStopTest {
@@ -68,12 +74,39 @@ final class CanStopTest {
   }
 
   @Test
+  void aGroupThatOnlyTheLeadersCatalogNamesLeavesItOpen() {
+    Nodes nodes = replacedN1().group("a", "n2", "n2", "n3", "n4");
+    nodes.node("n2").addPlaced("a");
+    assertThat(verdict(nodes, "n1")).isEqualTo("yes");
+
+    nodes.node("n2").addPlaced("b");
+    assertThat(verdict(nodes, "n1")).isEqualTo(UNKNOWN + "b");
+  }
+
+  @Test
   void anUnfitVoterIsNoPartOfTheMajority() {
     Nodes nodes = new Nodes(4).group("a", "n1", "n1", "n2", "n4");
     nodes.node("n3").setUnfit("the disk hangs");
     nodes.replica("n4", "a", replica -> replica.setUnfit(true));
     assertThat(verdict(nodes, "n2")).isEqualTo("no: needed by (first) a");
     assertThat(verdict(nodes, "n3")).isEqualTo("yes");
+  }
+
+  @Test
+  void aNodeThatBeginsToCloseCountsInNoneOfItsGroups(@TempDir Path dir) throws Exception {
+    try (KvNode node = KvNode.builder().dataDir(dir).start()) {
+      String members =
+          node.id() + "=" + Objects.requireNonNull(node.members().get(node.id())).address();
+      var unused = node.groups().add("a", members).awaitLeader(Duration.ofMinutes(1));
+      Replica first = node.groups().first();
+      Callable<Boolean> counts =
+          () -> first.health().nodeStatus().status().getGroupsOrThrow("a").getCaughtUp();
+      await().atMost(Duration.ofMinutes(1)).until(counts);
+
+      boolean unusedFirst = first.state().lifecycle().close(); // the first step of a node's close
+
+      assertThat(counts.call()).isFalse();
+    }
   }
 
   /* The log of n1 still names it as a voter, and n4 as a learner. */

@@ -59,6 +59,7 @@ final class Machine {
   private final Deployment deployment;
   private Path directory;
   private @Nullable Life life;
+  private @Nullable KvNode leaving; // the last node that was stopped in order
   private CompletableFuture<?> stopped = CompletableFuture.completedFuture(null);
   private int lives;
   private int stopRequests; // since the supervisor has last stopped the node
@@ -84,6 +85,11 @@ final class Machine {
   /** Whether a process runs, though it may be starting, paused or cut off. */
   boolean runs() {
     return life != null;
+  }
+
+  /** Whether a process runs, or has been told to stop and has not noticed it yet. */
+  boolean seemsToRun() {
+    return runs() || (leaving != null && leaving.live().isYes());
   }
 
   /** How often the node was started. */
@@ -185,6 +191,7 @@ final class Machine {
       crash(false);
     } else if (ending != null) {
       life = null;
+      leaving = ending.node();
       deployment.callers.closing(ending.process);
       stopped =
           close(ending)

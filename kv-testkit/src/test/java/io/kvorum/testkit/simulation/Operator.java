@@ -26,6 +26,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -237,7 +238,7 @@ final class Operator {
   }
 
   private void checkWhatCanStop(Machine asked) {
-    Set<String> up = running();
+    Set<String> up = those(Machine::seemsToRun);
     Map<String, Integer> lives = new TreeMap<>();
     deployment.machines.forEach(machine -> lives.put(machine.id, machine.lives()));
     Map<String, Set<String>> before = deployment.ledger.voters();
@@ -281,9 +282,9 @@ final class Operator {
     return status.nodes().stream().map(ClusterStatus.Node::id).filter(status::canStop).toList();
   }
 
-  private Set<String> running() {
+  private Set<String> those(Predicate<Machine> test) {
     return deployment.machines.stream()
-        .filter(Machine::runs)
+        .filter(test)
         .map(machine -> machine.id)
         .collect(Collectors.toCollection(TreeSet::new));
   }

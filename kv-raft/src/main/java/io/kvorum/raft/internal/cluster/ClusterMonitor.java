@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -51,6 +52,7 @@ public final class ClusterMonitor implements FurtherGroups {
 
   private volatile boolean isStarted;
   private volatile String activity = "";
+  private volatile Set<String> placed = Set.of();
   private volatile Set<String> moving = Set.of();
   private final Map<String, String> startFailures = new ConcurrentHashMap<>(); // by group
 
@@ -110,6 +112,7 @@ public final class ClusterMonitor implements FurtherGroups {
         .setReplicas(context.settings().replicas())
         .setActivity(activity)
         .setIsNew(isNew)
+        .addAllPlaced(first.server().isReadyLeader() ? placed : Set.of())
         .putGroups(
             Layout.FIRST,
             describe(first).clearVoters().putAllVoters(first.membership().addresses()).build());
@@ -130,8 +133,9 @@ public final class ClusterMonitor implements FurtherGroups {
     return status.build();
   }
 
-  private static ReplicaStatusProto.Builder describe(Replica replica) {
-    boolean isLive = replica.health().live().isYes();
+  /* A node that closes is lost to all its groups, though it closes their replicas later. */
+  private ReplicaStatusProto.Builder describe(Replica replica) {
+    boolean isLive = replica.health().live().isYes() && !first.state().lifecycle().isClosing();
     ReplicaStatusProto.Builder status =
         ReplicaStatusProto.newBuilder()
             .setCaughtUp(isLive && replica.caughtUp().behind().isEmpty())
@@ -163,8 +167,9 @@ public final class ClusterMonitor implements FurtherGroups {
     startFailures.put(group, why);
   }
 
-  /** Takes note of the replicas that the catalog moves to this node or away from it. */
+  /** Takes note of the placed groups, and of the replicas that move to this node or away. */
   void follow(PlacementCatalog catalog) {
+    placed = new TreeSet<>(catalog.groups().keySet());
     moving =
         catalog.groups().entrySet().stream()
             .filter(

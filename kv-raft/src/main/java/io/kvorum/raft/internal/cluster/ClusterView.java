@@ -324,6 +324,17 @@ public final class ClusterView {
     return Stream.concat(Stream.of(Layout.FIRST), names().stream()).map(this::group).toList();
   }
 
+  /**
+   * The placed groups that {@link #groups} lacks, sorted: this node's catalog is older than the
+   * leader's, and none of their replicas has answered.
+   */
+  public List<String> unseenGroups() {
+    Set<String> unseen = new TreeSet<>();
+    statuses.values().forEach(status -> unseen.addAll(status.getPlacedList()));
+    unseen.removeAll(names());
+    return List.copyOf(unseen);
+  }
+
   /** A further group, or {@link Layout#FIRST}. */
   Layout.Group group(String name) {
     return group(name, Layout.Faults.NONE);
