@@ -8,7 +8,6 @@ import io.kvorum.raft.internal.cluster.Nodes;
 import io.kvorum.raft.internal.placement.Layout;
 import io.kvorum.raft.internal.replica.Replica;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -74,12 +73,12 @@ final class CanStopTest {
   }
 
   @Test
-  void aGroupThatOnlyTheLeadersCatalogNamesLeavesItOpen() {
+  void aGroupThatOnlyTheLeaderNamesLeavesItOpen() {
     Nodes nodes = replacedN1().group("a", "n2", "n2", "n3", "n4");
-    nodes.node("n2").addPlaced("a");
+    nodes.node("n2").addKnownGroups("a");
     assertThat(verdict(nodes, "n1")).isEqualTo("yes");
 
-    nodes.node("n2").addPlaced("b");
+    nodes.node("n2").addKnownGroups("b");
     assertThat(verdict(nodes, "n1")).isEqualTo(UNKNOWN + "b");
   }
 
@@ -94,18 +93,28 @@ final class CanStopTest {
 
   @Test
   void aNodeThatBeginsToCloseCountsInNoneOfItsGroups(@TempDir Path dir) throws Exception {
-    try (KvNode node = KvNode.builder().dataDir(dir).start()) {
-      String members =
-          node.id() + "=" + Objects.requireNonNull(node.members().get(node.id())).address();
-      var unused = node.groups().add("a", members).awaitLeader(Duration.ofMinutes(1));
-      Replica first = node.groups().first();
+    try (ThreeGroups groups = new ThreeGroups(dir)) {
+      Replica first = groups.node.groups().first();
       Callable<Boolean> counts =
           () -> first.health().nodeStatus().status().getGroupsOrThrow("a").getCaughtUp();
-      await().atMost(Duration.ofMinutes(1)).until(counts);
+      await().atMost(ThreeGroups.BOUND).until(counts);
 
       boolean unusedFirst = first.state().lifecycle().close(); // the first step of a node's close
 
       assertThat(counts.call()).isFalse();
+    }
+  }
+
+  @Test
+  void theLeaderNamesTheGroupsThatHaveRoutes(@TempDir Path dir) {
+    try (ThreeGroups groups = new ThreeGroups(dir)) {
+      Replica first = groups.node.groups().first();
+      await()
+          .atMost(ThreeGroups.BOUND)
+          .untilAsserted(
+              () ->
+                  assertThat(first.health().nodeStatus().status().getKnownGroupsList())
+                      .isEqualTo(ThreeGroups.NAMES));
     }
   }
 

@@ -52,7 +52,7 @@ public final class ClusterMonitor implements FurtherGroups {
 
   private volatile boolean isStarted;
   private volatile String activity = "";
-  private volatile Set<String> placed = Set.of();
+  private volatile Set<String> knownGroups = Set.of(); // placed, or with routes
   private volatile Set<String> moving = Set.of();
   private final Map<String, String> startFailures = new ConcurrentHashMap<>(); // by group
 
@@ -112,7 +112,7 @@ public final class ClusterMonitor implements FurtherGroups {
         .setReplicas(context.settings().replicas())
         .setActivity(activity)
         .setIsNew(isNew)
-        .addAllPlaced(first.server().isReadyLeader() ? placed : Set.of())
+        .addAllKnownGroups(first.server().isReadyLeader() ? knownGroups : Set.of())
         .putGroups(
             Layout.FIRST,
             describe(first).clearVoters().putAllVoters(first.membership().addresses()).build());
@@ -167,9 +167,11 @@ public final class ClusterMonitor implements FurtherGroups {
     startFailures.put(group, why);
   }
 
-  /** Takes note of the placed groups, and of the replicas that move to this node or away. */
+  /** Takes note of the groups, and of the replicas that move to this node or away. */
   void follow(PlacementCatalog catalog) {
-    placed = new TreeSet<>(catalog.groups().keySet());
+    Set<String> known = new TreeSet<>(catalog.groups().keySet());
+    known.addAll(sharding.knownGroups());
+    knownGroups = known;
     moving =
         catalog.groups().entrySet().stream()
             .filter(

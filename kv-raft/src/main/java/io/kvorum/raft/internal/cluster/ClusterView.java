@@ -325,12 +325,12 @@ public final class ClusterView {
   }
 
   /**
-   * The placed groups that {@link #groups} lacks, sorted: this node's catalog is older than the
-   * leader's, and none of their replicas has answered.
+   * The groups that the leader of the first group knows, and that {@link #groups} lacks, sorted.
+   * None of their replicas has answered, and this node has not placed them in its catalog.
    */
   public List<String> unseenGroups() {
     Set<String> unseen = new TreeSet<>();
-    statuses.values().forEach(status -> unseen.addAll(status.getPlacedList()));
+    statuses.values().forEach(status -> unseen.addAll(status.getKnownGroupsList()));
     unseen.removeAll(names());
     return List.copyOf(unseen);
   }

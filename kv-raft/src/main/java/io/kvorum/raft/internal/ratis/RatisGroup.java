@@ -428,7 +428,7 @@ public final class RatisGroup implements RaftGroup, AppendsInTurn.Log {
     proposing.incrementAndGet();
     try {
       return submissions.submitClientRequestAsync(request).handle(RatisGroup::applied);
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       return CompletableFuture.failedFuture(e);
     } finally {
       proposing.decrementAndGet();

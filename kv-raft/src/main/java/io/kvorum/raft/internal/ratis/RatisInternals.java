@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.ratis;
 
+import io.kvorum.raft.internal.runtime.Scheduler;
 import java.io.File;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -108,7 +109,11 @@ final class RatisInternals {
           new AwaitToRun("pooled", eviction) {
             @Override
             public void signal() {
-              threads.execute(eviction);
+              try {
+                threads.execute(eviction);
+              } catch (OutOfMemoryError e) { // no more threads; that must not break off an append
+                Scheduler.SYSTEM.report(e);
+              }
             }
           };
       field(log.getClass(), "cacheEviction").set(log, pooled);

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import io.kvorum.raft.internal.raft.RaftGroup;
+import java.util.concurrent.Executor;
 
 /** Shows tests of other packages what a log keeps on the heap. */
 public final class CachedEntries {
@@ -11,5 +12,10 @@ public final class CachedEntries {
   /** Of the closed segments. */
   public static long bytesOf(RaftGroup group) {
     return new LogCache(((RatisGroup) group).division(), () -> -1).bytes();
+  }
+
+  /** Gives a log other threads for evicting its cache. */
+  public static void evictOn(Executor threads, RaftGroup group) {
+    RatisInternals.evictOn(threads, ((RatisGroup) group).log());
   }
 }
