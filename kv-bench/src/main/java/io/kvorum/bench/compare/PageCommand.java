@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
     mixinStandardHelpOptions = true,
     description = {
       "Measures all figures of docs/benchmarks.md, and writes them into that page and the README."
-          + " Takes about 45 minutes; needs git, etcd on the PATH, and what compare --standard"
+          + " Takes about an hour; needs git, etcd on the PATH, and what compare --standard"
           + " needs. Each part keeps its results in a folder, so that one can be repeated."
           + " --earlier adds a column to the part loopback."
     })
