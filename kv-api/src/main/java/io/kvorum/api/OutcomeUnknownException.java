@@ -5,8 +5,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadline passed before the outcome of the write was known. The write may still commit, at
- * most once. {@link ReplicatedKv#outcomeOf} gives the final answer.
+ * The deadline passed, or the node closed, before the outcome of the write was known. The write may
+ * still commit, at most once. {@link ReplicatedKv#outcomeOf} gives the final answer.
  *
  * <p>Example: {@link KvException}.
  */

@@ -14,7 +14,7 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The answers of n1 to whether a node can be stopped. */
+/** The answers to whether a node can be stopped, and the statuses on which they rest. */
 final class CanStopTest {
 
   private static final String UNKNOWN = "unknown: no leader confirms the voters of ";

@@ -26,7 +26,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -238,7 +237,7 @@ final class Operator {
   }
 
   private void checkWhatCanStop(Machine asked) {
-    Set<String> up = those(Machine::seemsToRun);
+    Set<String> up = running();
     Map<String, Integer> lives = new TreeMap<>();
     deployment.machines.forEach(machine -> lives.put(machine.id, machine.lives()));
     Map<String, Set<String>> before = deployment.ledger.voters();
@@ -282,9 +281,9 @@ final class Operator {
     return status.nodes().stream().map(ClusterStatus.Node::id).filter(status::canStop).toList();
   }
 
-  private Set<String> those(Predicate<Machine> test) {
+  private Set<String> running() {
     return deployment.machines.stream()
-        .filter(test)
+        .filter(Machine::seemsToRun)
         .map(machine -> machine.id)
         .collect(Collectors.toCollection(TreeSet::new));
   }

@@ -326,7 +326,7 @@ public final class ClusterView {
 
   /**
    * The groups that the leader of the first group knows, and that {@link #groups} lacks, sorted.
-   * None of their replicas has answered, and this node has not placed them in its catalog.
+   * None of their replicas has answered, and this node's catalog of placement lacks them.
    */
   public List<String> unseenGroups() {
     Set<String> unseen = new TreeSet<>();

@@ -4,12 +4,12 @@ package io.kvorum.raft.internal.ratis;
 import io.kvorum.raft.internal.raft.RaftGroup;
 import java.util.concurrent.Executor;
 
-/** Shows tests of other packages what a log keeps on the heap. */
+/** Gives tests of other packages access to a log's cache. */
 public final class CachedEntries {
 
   private CachedEntries() {}
 
-  /** Of the closed segments. */
+  /** The bytes that the closed segments keep on the heap. */
   public static long bytesOf(RaftGroup group) {
     return new LogCache(((RatisGroup) group).division(), () -> -1).bytes();
   }
