@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +31,7 @@ final class BucketLease implements BackupStorage.Lock {
 
   private static final Logger LOG = LoggerFactory.getLogger(BucketLease.class);
 
-  private static final Duration TERM = Duration.ofSeconds(16);
+  static final Duration TERM = Duration.ofSeconds(16);
   private static final String FREE = "free\n";
 
   private final Bucket bucket;
@@ -46,7 +47,9 @@ final class BucketLease implements BackupStorage.Lock {
   private String etag = "";
   private long renewals;
 
-  private volatile long renewedNanos;
+  private volatile long renewedNanos; // when the last successful write began
+  private volatile long answeredNanos; // and when it ended
+
   private volatile boolean isLost;
 
   /**
@@ -85,7 +88,9 @@ final class BucketLease implements BackupStorage.Lock {
       throw inUse();
     }
     renewedNanos = scheduler.nanos();
-    etag = write(old.map(Found::etag)).orElseThrow(this::inUse);
+    etag = write(this::nextContent, old.map(Found::etag)).orElseThrow(this::inUse);
+    answeredNanos = scheduler.nanos();
+
     held.add(this);
     renewer.start();
   }
@@ -110,23 +115,26 @@ final class BucketLease implements BackupStorage.Lock {
   }
 
   /* A write whose answer was lost makes the next attempt fail, although this holder has won. */
-  private Optional<String> write(Optional<String> expected) throws IOException {
-    Optional<String> written = bucket.put(key, nextContent(), expected.orElse(null));
+  private Optional<String> write(Supplier<byte[]> content, Optional<String> expected)
+      throws IOException {
+    Optional<String> written = bucket.put(key, content.get(), expected.orElse(null));
     if (written.isPresent()) {
       return written;
     }
     return read()
         .filter(lock -> lock.content().startsWith(holder))
-        .flatMap(lock -> bucket.put(key, nextContent(), lock.etag()));
+        .flatMap(lock -> bucket.put(key, content.get(), lock.etag()));
   }
 
   private synchronized void renew() throws IOException {
     long begin = scheduler.nanos();
     if (!isLost && !renewer.isStopping()) {
-      Optional<String> written = write(Optional.of(etag));
+      Optional<String> written = write(this::nextContent, Optional.of(etag));
       if (written.isPresent()) {
         etag = written.get();
         renewedNanos = begin;
+        answeredNanos = scheduler.nanos();
+
       } else {
         isLost = true;
       }
@@ -146,18 +154,18 @@ final class BucketLease implements BackupStorage.Lock {
 
   @Override
   public void check() throws IOException {
-    if (!isRecent()) {
+    if (!isRecent(renewedNanos)) {
       renew();
     }
     if (isLost) {
       throw new StoreLockedException(directory + " has passed to another writer", null);
-    } else if (!isRecent() && !renewer.isStopping()) {
+    } else if (!isRecent(renewedNanos) && !renewer.isStopping()) {
       throw new UnavailableException("the bucket answers too slowly to hold " + directory, null);
     }
   }
 
-  private boolean isRecent() {
-    return scheduler.nanos() - renewedNanos < TERM.toNanos() / 2;
+  private boolean isRecent(long nanos) {
+    return scheduler.nanos() - nanos < TERM.toNanos() / 2;
   }
 
   private StoreLockedException inUse() {
@@ -173,15 +181,15 @@ final class BucketLease implements BackupStorage.Lock {
   @Override
   public void close() {
     renewer.stop();
-    if (held.remove(this) && !isLost && isRecent()) {
+    if (held.remove(this) && !isLost && isRecent(answeredNanos)) {
       release();
     }
   }
 
   private synchronized void release() {
     try {
-      Optional<String> unused = bucket.put(key, FREE.getBytes(US_ASCII), etag);
-    } catch (UnavailableException e) {
+      Optional<String> unused = write(() -> FREE.getBytes(US_ASCII), Optional.of(etag));
+    } catch (IOException | UnavailableException e) {
       LOG.debug("the lock of {} was not released, and ends with its term", directory, e);
     }
   }

@@ -316,6 +316,32 @@ class BucketBackupTest {
   }
 
   @Test
+  void aLeaseThatWasSlowToComeIsFreeWhenItsWriterHasEnded() throws IOException {
+    Requests requests = new Requests();
+    try (S3Folder bucket = requests.open(server().folder("slow"))) {
+      BackupStorage storage = BackupStorage.of(bucket.path());
+      Requests.Delay delay = requests.delayNextWrite(key -> key.endsWith("/LOCK"));
+      var unused = delay.begun().thenRun(() -> delay.endIn(BucketLease.TERM.dividedBy(2)));
+
+      storage.lock(bucket.path()).close();
+
+      assertThat(Files.readString(bucket.path().resolve("LOCK"))).isEqualTo("free\n");
+    }
+  }
+
+  @Test
+  void aLeaseIsFreeWhenItsWriterHasEndedAfterALostAnswer() throws IOException {
+    try (S3Folder bucket = server().folder("unanswered").open()) {
+      Path object = bucket.path().resolve("LOCK");
+      try (BackupStorage.Lock held = BackupStorage.of(bucket.path()).lock(bucket.path())) {
+        server().put("unanswered/LOCK", bytes(Files.readString(object).replace("\n", "9\n")));
+      }
+
+      assertThat(Files.readString(object)).isEqualTo("free\n");
+    }
+  }
+
+  @Test
   void anotherNodeTakesOverWhenTheKeeperIsLost(@TempDir Path dir) {
     Map<String, Requests> requests = new TreeMap<>();
     Map<String, ClusterBackup> backups = new TreeMap<>();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.s3;
 
+import java.time.Duration;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -40,6 +41,10 @@ final class Requests implements ExecutionInterceptor {
     /** Returns the key of the write. */
     String awaitBegin() {
       return begun.orTimeout(2, TimeUnit.MINUTES).join();
+    }
+
+    void endIn(Duration time) {
+      var unused = end.completeOnTimeout(null, time.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 
