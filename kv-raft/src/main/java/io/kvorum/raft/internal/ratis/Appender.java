@@ -214,7 +214,6 @@ final class Appender extends LogAppenderBase implements Followers.Follower {
     long last = held;
     if (!isRunning()
         || last != log.getNextIndex() - 1
-        || silentMillis() >= electionMinMillis() / 2 // shared heartbeats do not get through
         || isNewcomer()
         || catchUp.checkpoint() != null) {
       return null;

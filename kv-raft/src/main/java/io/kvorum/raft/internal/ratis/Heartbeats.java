@@ -10,8 +10,10 @@ import io.kvorum.raft.internal.tls.PeerIdentity;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
@@ -30,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * in one message to each other node. It also receives such messages.
  *
  * <p>Any other follower gets a tick, at which its appender sends a heartbeat of its own. So does a
- * follower for which the shared message has failed.
+ * follower for which the shared message has failed, or is unanswered at the next tick.
  */
 public final class Heartbeats implements AutoCloseable {
 
@@ -40,6 +42,7 @@ public final class Heartbeats implements AutoCloseable {
   private final Function<UUID, @Nullable RatisGroup> groups;
   private final BiPredicate<AppendEntriesRequestProto, PeerIdentity> guard;
   private final long periodMillis;
+  private final Set<String> unanswered = ConcurrentHashMap.newKeySet(); // by node
   private final CountDownLatch closing = new CountDownLatch(1);
 
   /**
@@ -87,11 +90,12 @@ public final class Heartbeats implements AutoCloseable {
     }
   }
 
-  private static void send(List<Followers.Follower> all, Peers links, String replica) {
+  private void send(List<Followers.Follower> all, Peers links, String replica) {
     List<Followers.Follower> idle = new ArrayList<>();
     List<ByteString> beats = new ArrayList<>();
+    boolean shares = all.size() > 1 && !unanswered.contains(replica);
     for (Followers.Follower follower : all) {
-      AppendEntriesRequestProto beat = all.size() > 1 ? heartbeatOf(follower) : null;
+      AppendEntriesRequestProto beat = shares ? heartbeatOf(follower) : null;
       if (beat == null) {
         follower.tick();
       } else {
@@ -102,9 +106,10 @@ public final class Heartbeats implements AutoCloseable {
     if (beats.isEmpty()) {
       return;
     }
+    var call = links.call(replica, new PeerRequest.Heartbeats(beats));
+    unanswered.add(replica);
     Scheduler.SYSTEM.watch(
-        links
-            .call(replica, new PeerRequest.Heartbeats(beats))
+        call.whenComplete((response, failure) -> unanswered.remove(replica))
             .thenAccept(
                 response -> {
                   List<ByteString> replies =

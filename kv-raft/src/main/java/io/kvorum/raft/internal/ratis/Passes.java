@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class Passes {
 
-  /** The work. It must not throw. */
+  /** The work. If it throws, the next request tries again. */
   interface Pass {
 
     /**
@@ -43,19 +43,15 @@ final class Passes {
   }
 
   private void run(boolean mayBlock) {
-    for (int seen = requests.get(); seen != 0; seen = requests.addAndGet(-seen)) {
-      if (!pass.run(mayBlock)) {
-        handOver();
-        return;
-      }
-    }
-  }
-
-  private void handOver() {
     try {
-      threads.execute(() -> run(true));
-    } catch (OutOfMemoryError e) { // the process may have no more threads
-      requests.set(0); // the next request tries again
+      for (int seen = requests.get(); seen != 0; seen = requests.addAndGet(-seen)) {
+        if (!pass.run(mayBlock)) {
+          threads.execute(() -> run(true));
+          return;
+        }
+      }
+    } catch (RuntimeException | Error e) { // such as a process that may have no more threads
+      requests.set(0);
       Scheduler.SYSTEM.report(e);
     }
   }

@@ -2,6 +2,7 @@
 package io.kvorum.raft.internal.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.kvorum.raft.internal.protocol.PeerAnswer;
 import io.kvorum.raft.internal.protocol.PeerRequest;
@@ -121,9 +122,9 @@ class HeartbeatsTest {
           return answer;
         });
     Sent first = sent.poll(10, TimeUnit.SECONDS);
-    Sent second = sent.poll(10, TimeUnit.SECONDS);
 
-    assertThat(List.of(first.node(), second.node())).containsOnly("n2");
+    assertThat(first.node()).isEqualTo("n2");
+
     List<ByteString> beats = ((PeerRequest.Heartbeats) first.request()).beats();
     assertThat(beats)
         .containsExactlyInAnyOrderElementsOf(
@@ -142,9 +143,30 @@ class HeartbeatsTest {
         assertThat(asked.commits.poll(10, TimeUnit.SECONDS)).isEqualTo((long) expected.get(i));
       }
     }
+    for (int i = 0; i < 2; i++) { // so a whole round has passed
+      assertThat(sent.poll(10, TimeUnit.SECONDS).node()).isEqualTo("n2");
+    }
     assertThat(busy.commits).isEmpty();
+
     assertThat(alone.commits).isEmpty();
     assertThat(List.of(busy, alone)).allMatch(follower -> follower.ticks.get() > 0);
+  }
+
+  @Test
+  void whileAMessageIsUnansweredEachGroupSendsItsOwn() {
+    List<Follower> quiet = List.of(follower("n2", 1), follower("n2", 2));
+    heartbeats.start(
+        "n1",
+        (node, request) -> {
+          sent.add(new Sent(node, request));
+          return answer;
+        });
+
+    await().until(() -> quiet.stream().allMatch(follower -> follower.ticks.get() > 1));
+    assertThat(sent).hasSize(1);
+
+    answer.complete(new PeerAnswer.Heartbeats(List.of(reply(1), reply(1))));
+    await().until(() -> sent.size() > 1);
   }
 
   /** An old release refuses the message; a broken one might answer for fewer groups. */

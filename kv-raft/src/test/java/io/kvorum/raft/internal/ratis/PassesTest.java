@@ -50,6 +50,24 @@ final class PassesTest {
   }
 
   @Test
+  void afterAPassHasThrownTheNextRequestTriesAgain() {
+    Passes passes =
+        new Passes(
+            mayBlock -> {
+              if (ran.add(mayBlock) && ran.size() == 1) {
+                throw new StackOverflowError();
+              }
+              return true;
+            },
+            pool::add);
+
+    passes.request();
+    passes.request();
+
+    assertThat(ran).hasSize(2);
+  }
+
+  @Test
   void aCallerDoesNotWaitForAPassAndItsRequestIsNotLost() throws Exception {
     CompletableFuture<Void> begun = new CompletableFuture<>();
     CompletableFuture<Void> goOn = new CompletableFuture<>();
