@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.kvorum.raft.internal.client;
 
+import io.kvorum.api.KvException;
 import io.kvorum.api.Mutation;
 import io.kvorum.api.Transaction;
 import io.kvorum.fsm.interpret.AssumedWrites;
@@ -218,7 +219,8 @@ final class CallTurns<S, V extends TransactionView> {
   }
 
   /**
-   * The run is submitted: the next caller may go on.
+   * The run is submitted: the next caller may go on. Throws no refusal, which would tell the caller
+   * that nothing was written.
    *
    * @param sent see {@link Committer#sent}
    */
@@ -227,9 +229,17 @@ final class CallTurns<S, V extends TransactionView> {
     if (now == null) {
       return;
     }
-    Turns.Pending next = pendingAfter(backend.parts(run), now.group());
+    Turns.Pending next = pendingUnlessClosed(run, now.group());
     CompletableFuture<Void> unused =
         sent.thenAccept(isSent -> now.place().leave(outcome, isSent ? next : null));
+  }
+
+  private Turns.@Nullable Pending pendingUnlessClosed(V run, GroupWrites group) {
+    try {
+      return pendingAfter(backend.parts(run), group);
+    } catch (KvException | IllegalStateException closed) { // the submission tells how it has ended
+      return null;
+    }
   }
 
   /* Null if the next caller must wait for the outcome. */
