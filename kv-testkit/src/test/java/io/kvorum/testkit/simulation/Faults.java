@@ -58,6 +58,7 @@ final class Faults {
             new Kind("isolation", 2, machine -> cut(machine, others(machine), true, true)),
             new Kind("nothing reaches", 2, machine -> cut(machine, others(machine), true, false)),
             new Kind("nothing leaves", 1, machine -> cut(machine, others(machine), false, true)),
+            new Kind("stale address", 2, machine -> network.hide(machine.name)),
             new Kind(
                 "one-way cut",
                 2,
@@ -94,12 +95,16 @@ final class Faults {
     kernel.count("fault: " + kind.name);
 
     Runnable end = kind.strike.apply(machine);
-    Runnable once =
+    endIn(
+        millis,
         () -> {
           kernel.note("END of " + kind.name + ": " + machine);
           end.run();
           afterFault.accept(machine);
-        };
+        });
+  }
+
+  private void endIn(long millis, Runnable once) {
     ends.add(once);
     SimProcess.current()
         .later(
@@ -123,9 +128,18 @@ final class Faults {
     return life != null && life.host.leadsAGroup();
   }
 
-  private static Runnable down(Machine machine, Runnable how) {
+  /* The others may find the new process only some time after its start. */
+  private Runnable down(Machine machine, Runnable how) {
     how.run();
-    return machine::start;
+    return () -> {
+      if (random.nextBoolean()) {
+        kernel.note("FAULT stale address: " + machine + ", after its start");
+        kernel.count("fault: stale address");
+
+        endIn(random.nextInt(100, 3_000), deployment.network.hide(machine.name));
+      }
+      machine.start();
+    };
   }
 
   private Runnable crashClient() {

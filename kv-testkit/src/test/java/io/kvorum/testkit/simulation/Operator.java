@@ -47,6 +47,7 @@ final class Operator {
   private final Set<String> drained = new TreeSet<>();
   private final List<CompletableFuture<?>> questions = new ArrayList<>();
   private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
+  private boolean isFinishing;
 
   Operator(Deployment deployment) {
     this.deployment = deployment;
@@ -168,7 +169,10 @@ final class Operator {
   /** Waits for the procedure and the questions under way, and takes back the marks of drains. */
   void finish() {
     var unused = running.join();
+    isFinishing = true;
     questions.forEach(CompletableFuture::join);
+    isFinishing = false;
+
     questions.clear();
     for (String marked : drained) {
       insist("undraining " + marked, node -> node.cluster().undrain(marked));
@@ -217,8 +221,8 @@ final class Operator {
   }
 
   /**
-   * Asks a node which nodes can be stopped, as soon as it has started, and fails the seed if the
-   * answer would cost a quorum. Does not wait.
+   * Asks a node which nodes can be stopped, as soon as it has started and twice more, as a script
+   * polls. Fails the seed if an answer would cost a quorum. Does not wait.
    */
   void askWhatCanStop(Machine asked) {
     if (shape.isPlaced()) {
@@ -230,6 +234,11 @@ final class Operator {
                   () -> {
                     await(() -> asked.node() != null);
                     checkWhatCanStop(asked);
+                    for (int i = 0; i < 2 && !isFinishing; i++) {
+                      kernel.sleep(MILLISECONDS.toNanos(random.nextInt(1_000)));
+                      checkWhatCanStop(asked);
+                    }
+
                     return true;
                   })
               .whenComplete((done, error) -> Optional.ofNullable(error).ifPresent(kernel::fail)));

@@ -62,6 +62,7 @@ public final class SimNetwork {
   private final Map<Direction, Integer> cuts = new HashMap<>();
   private final Map<String, Long> delays = new HashMap<>();
   private final Map<String, Integer> unreliable = new HashMap<>();
+  private final Map<String, Integer> hidden = new HashMap<>();
   private final Set<Socket> sockets = new LinkedHashSet<>();
 
   public SimNetwork(Kernel kernel) {
@@ -76,6 +77,16 @@ public final class SimNetwork {
     Direction direction = new Direction(from, to);
     cuts.merge(direction, 1, Integer::sum);
     return () -> cuts.computeIfPresent(direction, (same, count) -> count == 1 ? null : count - 1);
+  }
+
+  /**
+   * Lets nobody find a machine at its address, until the result is run. Its own calls are answered,
+   * as are those of a new pod that DNS does not tell yet.
+   */
+  public Runnable hide(String machine) {
+    hidden.merge(machine, 1, Integer::sum);
+    List.copyOf(sockets).stream().filter(each -> each.reaches(machine)).forEach(Socket::reset);
+    return () -> hidden.computeIfPresent(machine, (same, count) -> count == 1 ? null : count - 1);
   }
 
   /** Delays each message from or to a machine by up to this time, until the result is run. */
@@ -132,9 +143,14 @@ public final class SimNetwork {
     }
   }
 
+  private @Nullable Port find(String address) {
+    Port port = ports.get(address);
+    return port == null || hidden.containsKey(port.endpoint().machine) ? null : port;
+  }
+
   /** Sends a message of Raft to whatever listens at an address. Returns false if nothing does. */
   boolean send(Endpoint from, String address, RaftMessage message) {
-    Port port = ports.get(address);
+    Port port = find(address);
     if (port != null) {
       carry(
           from,
@@ -277,7 +293,7 @@ public final class SimNetwork {
     }
 
     private void connect(long giveUpNanos) {
-      Port found = ports.get(address);
+      Port found = find(address);
       if (end != null) {
         return;
       } else if (found == null || caller.isGone || kernel.nanos() >= giveUpNanos) {
